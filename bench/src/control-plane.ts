@@ -1,13 +1,15 @@
 /**
- * What the loss of servers costs, and how long machines take to become a cluster, beside kubeadm alone on the same machines:
+ * Measures cluster formation and recovery from control-plane failures, compared with plain kubeadm on the same lab machines.
  *
  *     make bench-control-plane     or: node --conditions=@cluster-os/source bench/src/control-plane.ts
- *       [--runs 5] of everything   [--only ours|kubeadm]   [--grace 20] seconds after which a lost server is replaced
- *       [--parts up,loss,cycle] which of the three below; the rows of the others stay empty
+ *       [--runs 5] per measurement   [--only ours|kubeadm]   [--grace 20] seconds until a failed server is replaced
+ *       [--parts up,loss,cycle] the measurements to run; the other rows stay empty
  *
- * Three machines become servers, anew in each run. Four (a worker beside) lose, in each run, the server that leads Kubernetes' controllers
- * and etcd. Five lose their power together. Machines of labs of its own, as root. Prints Markdown on standard output and progress on
- * standard error.
+ * up: three new machines form a control plane in each run.
+ * loss: in each run, the server that leads both kube-controller-manager and etcd loses power. Cluster-OS also has a worker.
+ * cycle: five machines lose power together.
+ *
+ * Uses its own lab and needs root. Prints Markdown on standard output and progress on standard error.
  */
 import { availableParallelism, loadavg } from "node:os";
 import { Lab } from "@cluster-os/lab";
@@ -31,16 +33,16 @@ const { values } = readArguments({
     parts: { type: "string", default: PARTS.join() },
   },
 });
-const runs = whole("runs");
-const graceS = whole("grace");
+const runs = positiveInteger("runs");
+const graceS = positiveInteger("grace");
 const parts = values.parts.split(",");
 if (!parts.every((part) => PARTS.includes(part)))
-  throw new Error(`--parts ${values.parts}: some of ${PARTS.join(", ")}, with commas between`);
+  throw new Error(`--parts ${values.parts}: use a comma-separated list of ${PARTS.join(", ")}`);
 
 type Up = (nodes: number) => Promise<{ readonly subject: Subject; readonly upS: number }>;
 
 const measured: Measured[] = [];
-// A worker takes a lost server's place; kubeadm's fourth machine would only look on.
+// Cluster-OS promotes a worker to replace a failed server. kubeadm would have no use for a fourth machine.
 if (values.only !== "kubeadm")
   measured.push(await measure("Cluster-OS", (nodes) => oursUp(NAME, nodes, graceS), SERVERS + 1));
 if (values.only !== "ours") measured.push(await measure("kubeadm", (nodes) => plainUp(NAME, nodes), SERVERS));
@@ -55,45 +57,45 @@ console.log(
 
 async function measure(subject: string, up: Up, lossNodes: number): Promise<Measured> {
   const upS = parts.includes("up")
-    ? await times(subject, "up", () => inLab(up, SERVERS, async (_, seconds) => seconds))
+    ? await repeat(subject, "up", () => inLab(up, SERVERS, async (_, seconds) => seconds))
     : [];
   const losses = parts.includes("loss")
-    ? await inLab(up, lossNodes, (cluster) => times<Loss>(subject, "loss", () => loseLeader(cluster)))
+    ? await inLab(up, lossNodes, (cluster) => repeat<Loss>(subject, "loss", () => loseLeader(cluster)))
     : [];
   const cyclesMs = parts.includes("cycle")
-    ? await inLab(up, CYCLED, (cluster) => times(subject, "cycle", () => cyclePower(cluster)))
+    ? await inLab(up, CYCLED, (cluster) => repeat(subject, "cycle", () => cyclePower(cluster)))
     : [];
   return { subject, upS, losses, cyclesMs };
 }
 
-/** Boots machines for one act, and ends them however it went. */
+/** Boots a cluster, runs `action` on it, and removes the cluster even if that fails. */
 async function inLab<T>(
   up: Up,
   nodes: number,
-  act: (subject: Subject, upS: number) => Promise<T>,
+  action: (subject: Subject, upS: number) => Promise<T>,
 ): Promise<T> {
   const lab = new Lab({ name: NAME });
   await lab.down();
   try {
     const { subject, upS } = await up(nodes);
-    return await act(subject, upS);
+    return await action(subject, upS);
   } finally {
     await lab.down();
   }
 }
 
-async function times<T>(subject: string, what: string, act: () => Promise<T>): Promise<readonly T[]> {
+async function repeat<T>(subject: string, what: string, action: () => Promise<T>): Promise<readonly T[]> {
   const results: T[] = [];
   for (let run = 1; run <= runs; run += 1) {
-    const result = await act();
+    const result = await action();
     console.error(`${subject}, ${what}, ${run} of ${runs}: ${JSON.stringify(result)}`);
     results.push(result);
   }
   return results;
 }
 
-function whole(option: "runs" | "grace"): number {
+function positiveInteger(option: "runs" | "grace"): number {
   const value = Number(values[option]);
   if (Number.isInteger(value) && value >= 1) return value;
-  throw new Error(`--${option} ${values[option]}: a whole number from 1 on`);
+  throw new Error(`--${option} must be 1 or more, not "${values[option]}"`);
 }

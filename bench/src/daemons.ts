@@ -1,13 +1,13 @@
-/** What a process has used, at one moment. */
+/** A snapshot of a process's resource usage. */
 export interface Usage {
-  /** Its share of memory, pages it shares divided among those that share them (proc_pid_smaps(5)). */
+  /** Proportional set size: shared pages are divided among the processes that share them (proc_pid_smaps(5)). */
   readonly pssKib: number;
   readonly rssKib: number;
-  /** Processor time in ticks of 10 ms (proc_pid_stat(5), fields 14 and 15). */
+  /** CPU time in ticks of 10 ms (proc_pid_stat(5), fields 14 and 15). */
   readonly ticks: number;
 }
 
-/** A daemon of one machine at rest. */
+/** Two usage snapshots of one daemon on one machine. */
 export interface Daemon {
   readonly machine: string;
   readonly unit: string;
@@ -17,11 +17,11 @@ export interface Daemon {
 
 export const NO_USAGE: Usage = { pssKib: 0, rssKib: 0, ticks: 0 };
 
-/** Reads the texts of /proc/PID/smaps_rollup and /proc/PID/stat. */
+/** Parses the contents of /proc/PID/smaps_rollup and /proc/PID/stat. */
 export function parseUsage(smaps: string, stat: string): Usage {
   const kib = (name: string): number =>
     Number(new RegExp(`^${name}: +([0-9]+) kB$`, "m").exec(smaps)?.[1] ?? 0);
-  // The second field may hold spaces and brackets: fields are counted from the last bracket on.
+  // The second field may contain spaces and parentheses, so fields are counted from the last ")".
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return { pssKib: kib("Pss"), rssKib: kib("Rss"), ticks: Number(fields[11]) + Number(fields[12]) };
 }
@@ -34,7 +34,7 @@ export function addUsage(left: Usage, right: Usage): Usage {
   };
 }
 
-/** A row per daemon and machine: memory at the end, and the processor's share over the time between. */
+/** Returns one row per daemon and machine: the final memory use, and the mean CPU use between the snapshots. */
 export function daemonRows(daemons: readonly Daemon[], seconds: number): readonly (readonly string[])[] {
   return daemons.map(({ machine, unit, before, after }) => [
     machine,

@@ -1,10 +1,10 @@
 /**
- * How long bare machines take to become a cluster, and what our daemons cost once they have:
+ * Measures how long new machines take to form a cluster, and the idle resource use of the Cluster-OS daemons afterwards.
  *
  *     make bench-formation     or: node --conditions=@cluster-os/source bench/src/formation.ts [--nodes N] [--rest SECONDS] [--keep]
  *
- * Prints Markdown on standard output and progress on standard error. Boots machines in a lab of its own, as root, and ends
- * them afterwards unless they are to be kept.
+ * Prints Markdown on standard output and progress on standard error. Needs root. Boots its own lab, and removes it afterwards
+ * unless --keep is set.
  */
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
@@ -38,7 +38,7 @@ const lab = new Lab({ name: NAME });
 await lab.down();
 try {
   const output = await up();
-  const daemons = await measureAtRest();
+  const daemons = await measureIdle();
   const load = loadavg()[0]?.toFixed(1) ?? "?";
   console.log(`${nodes} machines in the lab, ${availableParallelism()} cores, load ${load} at the end\n`);
   console.log(
@@ -68,19 +68,19 @@ async function up(): Promise<string> {
   return stdout;
 }
 
-/** Looks at each daemon twice, `restS` seconds apart; nothing happens in the cluster between. */
-async function measureAtRest(): Promise<readonly Daemon[]> {
-  const before = await look();
-  console.error(`measuring for ${restS} s at rest`);
+/** Samples each daemon twice, `restS` seconds apart, while the cluster is idle. */
+async function measureIdle(): Promise<readonly Daemon[]> {
+  const before = await sample();
+  console.error(`measuring the idle cluster for ${restS} s`);
   await delay(restS * 1000);
-  const after = await look();
+  const after = await sample();
   return before.flatMap(({ machine, unit, usage }, index) => {
     const later = after[index]?.usage;
     return usage === undefined || later === undefined ? [] : [{ machine, unit, before: usage, after: later }];
   });
 }
 
-async function look() {
+async function sample() {
   const machines = await lab.machines();
   return Promise.all(
     machines.flatMap((machine) =>

@@ -1,11 +1,11 @@
 /**
- * How soon members know of each other and of the death of one, and what that costs at rest: the membership that ships beside
- * HashiCorp's serf, as real processes in network namespaces on one bridge, in turns.
+ * Compares the production membership protocol with HashiCorp's serf: convergence time, failure detection time and idle cost.
+ * Members are real processes in network namespaces on one bridge.
  *
  *     make bench-gossip     or: node --conditions=@cluster-os/source bench/src/gossip.ts
- *       [--sizes 5,20,50] [--runs 10] [--rest 30] seconds at rest
+ *       [--sizes 5,20,50] [--runs 10] [--rest 30] seconds of idle measurement
  *
- * Each run starts a group anew. Times are from the word to join, and from SIGKILL, to the last member's line that makes it so.
+ * Each run starts a new group. Times run from the join command, or from SIGKILL, until the last member reports the change.
  * Prints Markdown on standard output and progress on standard error. Needs root.
  */
 import { mkdtemp, rm } from "node:fs/promises";
@@ -26,7 +26,7 @@ const { values } = readArguments({
     sizes: { type: "string", default: "5,20,50" },
     runs: { type: "string", default: "10" },
     rest: { type: "string", default: "30" },
-    /** Given to itself, inside its namespaces: where serf is. */
+    /** Internal: the path of serf, passed when the benchmark re-executes itself in new namespaces. */
     serf: { type: "string" },
   },
 });
@@ -42,56 +42,61 @@ if (values.serf === undefined) {
 async function measure(sizes: readonly number[], serfProgram: string): Promise<void> {
   const root = await mkdtemp(join(tmpdir(), "bench-gossip-"));
   try {
-    const contenders = [ours(await buildMember(root)), new Serf(serfProgram)];
-    await layGround(Math.max(...sizes));
-    const scores: Score[] = [];
-    for (const size of sizes) scores.push(...(await compare(size, contenders, root)));
+    const implementations = [ours(await buildMember(root)), new Serf(serfProgram)];
+    await createNetwork(Math.max(...sizes));
+    const results: Score[] = [];
+    for (const size of sizes) results.push(...(await compare(size, implementations, root)));
     const load = loadavg()[0]?.toFixed(1) ?? "?";
     console.log(
       `Linux ${release()}, ${availableParallelism()} cores, load ${load} at the end, ${runs} runs each:\n`,
     );
-    console.log(markdownTable(TIME_HEADERS, timeRows(scores)));
-    console.log(`Each member, while nothing happens, for ${values.rest} s:\n`);
-    console.log(markdownTable(COST_HEADERS, costRows(scores)));
+    console.log(markdownTable(TIME_HEADERS, timeRows(results)));
+    console.log(`Per member, idle for ${values.rest} s:\n`);
+    console.log(markdownTable(COST_HEADERS, costRows(results)));
   } finally {
     await rm(root, { recursive: true });
   }
 }
 
-async function layGround(size: number): Promise<void> {
+async function createNetwork(size: number): Promise<void> {
   const numbers = Array.from({ length: size }, (_, at) => at + 1);
   await layCable(numbers.map(namespaceOf));
-  // The members are told from here.
+  // The benchmark sends serf's join commands from this address.
   await giveAddress("10.0.255.254/16");
   for (const number of numbers) await giveAddress(`${addressOf(number)}/16`, namespaceOf(number));
   await introduce(numbers.map((number) => ({ name: namespaceOf(number), address: addressOf(number) })));
 }
 
-/** In turns, so that what else the machine does meets both. */
+/** Alternates between the implementations, so that the host's load affects both alike. */
 async function compare(
   size: number,
-  contenders: readonly Contender[],
+  implementations: readonly Contender[],
   root: string,
 ): Promise<readonly Score[]> {
-  const times = contenders.map(() => ({ agreeMs: [] as number[], deathKnownMs: [] as number[] }));
-  const rests: Rest[] = [];
+  const times = implementations.map(() => ({ agreeMs: [] as number[], deathKnownMs: [] as number[] }));
+  const idleUsages: Rest[] = [];
   for (let run = 1; run <= runs; run += 1) {
-    for (const [at, contender] of contenders.entries()) {
-      await using group = await Group.start({ contender, size, seed: size * 1_000 + run, root });
+    for (const [at, implementation] of implementations.entries()) {
+      await using group = await Group.start({
+        contender: implementation,
+        size,
+        seed: size * 1_000 + run,
+        root,
+      });
       const agreeMs = await group.join();
       await group.settle();
-      if (run === 1) rests[at] = await group.rest(Number(values.rest));
-      // Not the one that all joined.
+      if (run === 1) idleUsages[at] = await group.rest(Number(values.rest));
+      // Never kill member 1, the seed.
       const deathKnownMs = await group.kill(2 + (run % (size - 1)));
       times[at]?.agreeMs.push(agreeMs);
       times[at]?.deathKnownMs.push(deathKnownMs);
       console.error(
-        `${size} of ${contender.name}, run ${run}: ${agreeMs.toFixed(0)} ms, ${deathKnownMs.toFixed(0)} ms`,
+        `${size} of ${implementation.name}, run ${run}: ${agreeMs.toFixed(0)} ms, ${deathKnownMs.toFixed(0)} ms`,
       );
     }
   }
-  return contenders.flatMap(({ name }, at) => {
-    const [own, rest] = [times[at], rests[at]];
+  return implementations.flatMap(({ name }, at) => {
+    const [own, rest] = [times[at], idleUsages[at]];
     return own && rest ? [{ name, size, ...own, rest }] : [];
   });
 }

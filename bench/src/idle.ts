@@ -1,5 +1,5 @@
 /**
- * What an idle node with every feature and the default timeouts costs, beside the last release:
+ * Measures the cost of an idle node with every feature and the default timeouts, compared with the last release.
  *
  *     make bench     or: node --conditions=@cluster-os/source bench/src/idle.ts [--seconds 120] [--keep | --running]
  *

@@ -1,12 +1,12 @@
 /**
- * How rightly and how soon members know of each other, by the membership that ships, in virtual time:
+ * Measures the false positives and detection times of the production membership protocol, in simulated time.
  *
  *     make bench-membership     or: node --conditions=@cluster-os/source bench/src/membership.ts
  *       [--seconds 1000000] simulated node-seconds in each cell   [--members 32]
- *       [--rows 1,2,3,4,5,6,7] of that table: a million node-seconds of one row take three threads a quarter of an hour
- *       [--runs 10] [--sizes 20,50,100,300] for the times         [--jobs 2] threads
+ *       [--rows 1,2,3,4,5,6,7] of the false-positive table; a million node-seconds of one row take 15 minutes on three threads
+ *       [--runs 10] [--sizes 20,50,100,300] for the timings       [--jobs 2] threads
  *
- * Prints Markdown on standard output and progress on standard error. A seed makes each cell, so the same figures come again.
+ * Prints Markdown on standard output and progress on standard error. Each cell is seeded, so results are reproducible.
  */
 import { availableParallelism } from "node:os";
 import { isMainThread, parentPort } from "node:worker_threads";
@@ -21,8 +21,8 @@ import { measureTimes, type Times } from "./membership/times.ts";
 type Task =
   | {
       readonly kind: "deaths";
-      readonly weather: number;
-      readonly manner: number;
+      readonly scenario: number;
+      readonly variant: number;
       readonly members: number;
       readonly nodeSeconds: number;
     }
@@ -35,9 +35,9 @@ else parentPort?.on("message", (task: Task) => parentPort?.postMessage(run(task)
 
 function run(task: Task): FalseDeaths | Times {
   if (task.kind === "times") return measureTimes(task.seed, task.members);
-  const [weather, manner] = [WEATHERS[task.weather], MANNERS[task.manner]];
-  if (!weather || !manner) throw new RangeError("there is no such cell");
-  return countFalseDeaths({ ...task, seed: SEED, weather, manner });
+  const [scenario, variant] = [WEATHERS[task.scenario], MANNERS[task.variant]];
+  if (!scenario || !variant) throw new RangeError("there is no such cell");
+  return countFalseDeaths({ ...task, seed: SEED, weather: scenario, manner: variant });
 }
 
 async function bench(): Promise<void> {
@@ -55,19 +55,19 @@ async function bench(): Promise<void> {
   const nodeSeconds = Number(values.seconds);
   const runs = Number(values.runs);
   const [rows, sizes] = [numbersIn(values.rows), numbersIn(values.sizes)];
-  const stranger = rows.find((row) => !WEATHERS[row - 1]);
-  if (stranger !== undefined)
-    throw new RangeError(`--rows: there is no row ${stranger}, only 1 to ${WEATHERS.length}`);
+  const unknownRow = rows.find((row) => !WEATHERS[row - 1]);
+  if (unknownRow !== undefined)
+    throw new RangeError(`--rows: there is no row ${unknownRow}, only 1 to ${WEATHERS.length}`);
   const pool = new Pool(new URL(import.meta.url), Number(values.jobs));
   try {
     if (nodeSeconds > 0)
-      await tellFalseDeaths(
+      await reportFalsePositives(
         pool,
         rows.map((row) => row - 1),
         members,
         nodeSeconds,
       );
-    if (runs > 0) await tellTimes(pool, sizes, runs);
+    if (runs > 0) await reportTimes(pool, sizes, runs);
   } finally {
     await pool.end();
   }
@@ -80,44 +80,44 @@ function numbersIn(list: string): readonly number[] {
     .map(Number);
 }
 
-async function tellFalseDeaths(
+async function reportFalsePositives(
   pool: Pool,
-  weathers: readonly number[],
+  scenarios: readonly number[],
   members: number,
   nodeSeconds: number,
 ): Promise<void> {
   const cells = await Promise.all(
-    weathers.map((weather) =>
+    scenarios.map((scenario) =>
       Promise.all(
-        MANNERS.map((_, manner) =>
-          countCell(pool, { kind: "deaths", weather, manner, members, nodeSeconds }),
+        MANNERS.map((_, variant) =>
+          countCell(pool, { kind: "deaths", scenario, variant, members, nodeSeconds }),
         ),
       ),
     ),
   );
-  console.log(`False deaths in ${nodeSeconds} simulated node-seconds of ${members} members:\n`);
-  const headers = ["", ...MANNERS.map(({ name }) => name), "fewer than plain (times)"];
+  console.log(`False positives in ${nodeSeconds} simulated node-seconds of ${members} members:\n`);
+  const headers = ["", ...MANNERS.map(({ name }) => name), "reduction from plain SWIM (times)"];
   console.log(
     markdownTable(
       headers,
       falseDeathRows(
-        weathers.flatMap((weather) => WEATHERS[weather] ?? []),
+        scenarios.flatMap((scenario) => WEATHERS[scenario] ?? []),
         cells,
       ),
     ),
   );
 }
 
-/** Tells each cell as soon as it is counted: a run that is cut off was not for nothing. */
+/** Prints each cell as soon as it is computed, so that an interrupted run still yields results. */
 async function countCell(pool: Pool, task: Extract<Task, { kind: "deaths" }>): Promise<FalseDeaths> {
   const counted = await pool.run<FalseDeaths>(task);
   const { deaths, verdicts } = counted;
-  const names = `${WEATHERS[task.weather]?.name}; ${MANNERS[task.manner]?.name}`;
-  console.error(`${names}: ${deaths} false deaths (${verdicts} verdicts)`);
+  const names = `${WEATHERS[task.scenario]?.name}; ${MANNERS[task.variant]?.name}`;
+  console.error(`${names}: ${deaths} false positives (${verdicts} reports)`);
   return counted;
 }
 
-async function tellTimes(pool: Pool, sizes: readonly number[], runs: number): Promise<void> {
+async function reportTimes(pool: Pool, sizes: readonly number[], runs: number): Promise<void> {
   const times = await Promise.all(
     sizes.map((size) =>
       Promise.all(
@@ -130,9 +130,9 @@ async function tellTimes(pool: Pool, sizes: readonly number[], runs: number): Pr
   console.log(`In virtual time, ${runs} runs of each size:\n`);
   const headers = [
     "members (1)",
-    "agree: median (s)",
+    "convergence: median (s)",
     "longest (s)",
-    "death known: median (s)",
+    "failure detected: median (s)",
     "longest (s)",
   ];
   console.log(markdownTable(headers, timeRows(sizes, times)));

@@ -1,10 +1,10 @@
 /**
- * bench/src/mesh.ts in an emulated machine, whose kernel has the WireGuard that this one may lack:
+ * Runs bench/src/mesh.ts in an emulated machine, whose kernel has WireGuard even if the host's does not.
  *
  *     make bench-mesh-vm     or: node --conditions=@cluster-os/source bench/src/mesh-emulated.ts [--seconds N] [--rounds N]
  *
- * Boots one machine of the lab's, runs the bench there, prints what it printed, and takes the machine down. The machine
- * becomes no node meanwhile: the mesh that is measured has the processor for itself.
+ * Boots one lab machine, runs the benchmark on it, prints the output, and removes the machine. bootstrap is stopped first, so
+ * that the benchmark has the CPU to itself.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -16,8 +16,8 @@ import { bundleMesh } from "./mesh/bundle.ts";
 
 const LAB = "bench";
 const NODE = "/usr/lib/cluster-os/bin/node";
-/** Goes with the machine's disk. In /run nothing may be executed. */
-const FOLDER = "/var/tmp/bench";
+/** Deleted with the machine's disk. /run cannot be used, because it is mounted noexec. */
+const DIRECTORY = "/var/tmp/bench";
 const BOOT_MS = 10 * 60_000;
 const root = join(import.meta.dirname, "../..");
 
@@ -29,16 +29,16 @@ await clusterOs("down");
 try {
   await clusterOs("up", "--driver", "qemu", "--nodes", "1", "--no-wait");
   const machine = await new Lab({ name: LAB }).machine(1);
-  const runs = async (...argv: readonly string[]) => (await machine.exec(argv)).exitCode === 0;
-  console.error("waits for SSH");
-  await waitFor(() => runs("true"), { what: "SSH", timeoutMs: BOOT_MS, everyMs: 2000 });
-  const isBooted = () => runs("systemctl", "is-system-running", "--wait");
-  await waitFor(isBooted, { what: "the end of its boot", timeoutMs: BOOT_MS, everyMs: 5000 });
+  const succeeds = async (...argv: readonly string[]) => (await machine.exec(argv)).exitCode === 0;
+  console.error("waiting for SSH");
+  await waitFor(() => succeeds("true"), { what: "SSH", timeoutMs: BOOT_MS, everyMs: 2000 });
+  const isBooted = () => succeeds("systemctl", "is-system-running", "--wait");
+  await waitFor(isBooted, { what: "the machine to finish booting", timeoutMs: BOOT_MS, everyMs: 5000 });
   await machine.run(["systemctl", "stop", "cluster-os-bootstrap.service"]);
-  await machine.run(["mkdir", "--parents", FOLDER]);
-  await machine.run(["tar", "--extract", "--directory", FOLDER], { stdin: await packedBench() });
+  await machine.run(["mkdir", "--parents", DIRECTORY]);
+  await machine.run(["tar", "--extract", "--directory", DIRECTORY], { stdin: await packedBench() });
   const { seconds, rounds } = values;
-  const bench = [NODE, `${FOLDER}/mesh.js`, "--seconds", seconds, "--rounds", rounds];
+  const bench = [NODE, `${DIRECTORY}/mesh.js`, "--seconds", seconds, "--rounds", rounds];
   const { exitCode, stdout, stderr } = await machine.exec(bench);
   process.stderr.write(stderr);
   process.stdout.write(stdout);
@@ -48,12 +48,12 @@ try {
 }
 
 async function packedBench(): Promise<Uint8Array> {
-  const folder = await mkdtemp(join(tmpdir(), "bench-mesh-"));
+  const directory = await mkdtemp(join(tmpdir(), "bench-mesh-"));
   try {
-    await bundleMesh(folder);
-    return (await execa("tar", ["--create", "--directory", folder, "."], { encoding: "buffer" })).stdout;
+    await bundleMesh(directory);
+    return (await execa("tar", ["--create", "--directory", directory, "."], { encoding: "buffer" })).stdout;
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 

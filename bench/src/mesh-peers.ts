@@ -1,6 +1,6 @@
 /**
- * What it costs to keep a mesh of many peers as it should be: the first apply, a pass in which nothing changed, one peer that
- * moved, and one that is new. On wireguard-go in a network namespace of its own.
+ * Measures the cost of reconciling a mesh with many peers: the first apply, a pass without changes, and a peer that moves, joins
+ * or leaves. Uses wireguard-go in its own network namespace.
  *
  *     node --conditions=@cluster-os/source bench/src/mesh-peers.ts [--peers N]
  *
@@ -38,9 +38,9 @@ const members = Array.from({ length: count + 1 }, (_, at): MeshMember => ({
   endpoint: `192.0.2.2:${10_000 + at}`,
 }));
 
-await using cable = await Cable.lay();
+await using link = await Cable.lay();
 const name = `cmp${process.pid % 100_000}`;
-await cable.start("a", [await wireguardGo(), name], `/var/run/wireguard/${name}.sock`);
+await link.start("a", [await wireguardGo(), name], `/var/run/wireguard/${name}.sock`);
 const device = new UserspaceWireGuard({ publicKeyOf: (key) => agreementKeyFromPrivate(key).publicKey });
 let previous: MeshWish | undefined;
 
@@ -48,7 +48,7 @@ const present = members.slice(0, count);
 const moved = present.map((member, at) => (at === 0 ? { ...member, endpoint: "192.0.2.2:9" } : member));
 const rows = [
   await pass(`first apply of ${count} peers`, present),
-  await byHand(),
+  await withSetconf(),
   await pass("nothing changed", present),
   await pass("one peer moved", moved),
   await pass("one peer is new", [...moved, ...members.slice(count)]),
@@ -58,25 +58,25 @@ const load = loadavg()[0]?.toFixed(1) ?? "?";
 console.log(`Linux ${release()}, ${availableParallelism()} cores, load ${load} at the end\n`);
 console.log(
   markdownTable(
-    ["pass", "writes", "peers written", "look (ms)", "plan (ms)", "write (ms)", "write per peer (ms)"],
+    ["pass", "writes", "peers written", "read (ms)", "plan (ms)", "write (ms)", "write per peer (ms)"],
     rows,
   ),
 );
 
-/** The same peers in a second daemon, by a person's `wg setconf`. */
-async function byHand(): Promise<readonly string[]> {
-  const hand = `${name}h`;
-  await cable.start("b", [await wireguardGo(), hand], `/var/run/wireguard/${hand}.sock`);
-  const folder = await mkdtemp(join(tmpdir(), "cluster-os-bench-"));
+/** Configures the same peers in a second daemon with `wg setconf`, as a baseline. */
+async function withSetconf(): Promise<readonly string[]> {
+  const baseline = `${name}h`;
+  await link.start("b", [await wireguardGo(), baseline], `/var/run/wireguard/${baseline}.sock`);
+  const directory = await mkdtemp(join(tmpdir(), "cluster-os-bench-"));
   try {
-    const path = join(folder, "wg.conf");
+    const path = join(directory, "wg.conf");
     await writeFile(path, configOf(present), { mode: 0o600 });
-    const began = performance.now();
-    await execa("wg", ["setconf", hand, path]);
-    const ms = performance.now() - began;
+    const startedAt = performance.now();
+    await execa("wg", ["setconf", baseline, path]);
+    const ms = performance.now() - startedAt;
     return ["the same by `wg setconf`", "1", String(count), "", "", ms.toFixed(1), (ms / count).toFixed(2)];
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 
@@ -94,13 +94,13 @@ function configOf(peers: readonly MeshMember[]): string {
   return `[Interface]\nPrivateKey = ${toBase64(own.privateKey)}\nListenPort = 51821\n${sections.join("\n")}\n`;
 }
 
-/** Looks, plans and writes once, as bootstrap does. */
+/** Runs one reconcile pass as bootstrap does: read, plan and write. */
 async function pass(what: string, peers: readonly MeshMember[]): Promise<readonly string[]> {
-  const began = performance.now();
+  const startedAt = performance.now();
   const observed = await device.get(name);
-  const looked = performance.now();
+  const read = performance.now();
   const keys = { privateKey: own.privateKey, publicKey: own.publicKey };
-  const wish = meshWish({
+  const desired = meshWish({
     addressPlan: chooseAddressPlan([]),
     selfIndex: 1,
     peers,
@@ -108,11 +108,11 @@ async function pass(what: string, peers: readonly MeshMember[]): Promise<readonl
     ...keys,
     listenPort: 51_820,
   });
-  const change: DeviceChange | undefined = planDevice(observed, wish, Date.now(), previous);
+  const change: DeviceChange | undefined = planDevice(observed, desired, Date.now(), previous);
   const planned = performance.now();
   if (change) await device.configure(name, change);
   const written = performance.now();
-  previous = wish;
+  previous = desired;
   const touched = change?.peers.length ?? 0;
   const ms = (from: number, to: number): string => (to - from).toFixed(1);
   const each = touched === 0 ? "" : ((written - planned) / touched).toFixed(2);
@@ -120,8 +120,8 @@ async function pass(what: string, peers: readonly MeshMember[]): Promise<readonl
     what,
     change ? "1" : "0",
     String(touched),
-    ms(began, looked),
-    ms(looked, planned),
+    ms(startedAt, read),
+    ms(read, planned),
     change ? ms(planned, written) : "",
     each,
   ];

@@ -1,11 +1,10 @@
 /**
- * What the mesh costs: one TCP connection, and pings, between two network namespaces of this machine, over a plain cable, over
- * WireGuard in the kernel and over wireguard-go, as the mesh configures them and as a person would with wg(8), in turns.
+ * Measures the mesh's overhead with one TCP connection and with pings between two network namespaces on this host. It alternates
+ * between a plain veth pair, kernel WireGuard and wireguard-go, each configured both by the mesh's drivers and with wg(8).
  *
  *     make bench-mesh     or: node --conditions=@cluster-os/source bench/src/mesh.ts [--seconds N] [--rounds N]
  *
- * Prints Markdown. Needs root. bench/src/mesh-emulated.ts runs it in an emulated machine, whose kernel has what this one may
- * lack.
+ * Prints Markdown. Needs root. bench/src/mesh-emulated.ts runs it in an emulated machine, for hosts without kernel WireGuard.
  */
 import { existsSync } from "node:fs";
 import { availableParallelism, cpus, loadavg, release } from "node:os";
@@ -27,42 +26,42 @@ if (positionals[0] === ROLE) await playRole(positionals.slice(1));
 else await measure();
 
 async function measure(): Promise<void> {
-  await using cable = await Cable.lay();
+  await using link = await Cable.lay();
   const hasKernel = await kernelHasWireGuard();
   if (!hasKernel) console.error("this kernel has no WireGuard: only the others are measured");
-  const carriers = CARRIERS.filter((one) => !("where" in one) || one.where !== "kernel" || hasKernel);
+  const transports = CARRIERS.filter((one) => !("where" in one) || one.where !== "kernel" || hasKernel);
   const addresses = new Map<Carrier, string>();
-  for (const carrier of carriers)
-    addresses.set(carrier, await makeTunnel(cable, carrier, await wireguardGo()));
+  for (const transport of transports)
+    addresses.set(transport, await makeTunnel(link, transport, await wireguardGo()));
   const transfers: Transfer[] = [];
   for (let round = 1; round <= Number(values.rounds); round += 1) {
-    for (const [carrier, address] of addresses) {
-      const roundTripUs = await cable.roundTrip(address);
+    for (const [transport, address] of addresses) {
+      const roundTripUs = await link.roundTrip(address);
       const before = busyMs();
-      const transfer = await cable.transfer(address, Number(values.seconds));
-      transfers.push({ carrier, ...transfer, busyMs: busyMs() - before, roundTripUs });
-      console.error(`round ${round}: ${carrier.name} ${rateOf(transfer).toFixed(0)} Mbit/s`);
+      const transfer = await link.transfer(address, Number(values.seconds));
+      transfers.push({ carrier: transport, ...transfer, busyMs: busyMs() - before, roundTripUs });
+      console.error(`round ${round}: ${transport.name} ${rateOf(transfer).toFixed(0)} Mbit/s`);
     }
   }
   const load = loadavg()[0]?.toFixed(1) ?? "?";
   console.log(`Linux ${release()}, ${availableParallelism()} cores, load ${load} at the end\n`);
   console.log(
     markdownTable(
-      ["carrier", "median (Mbit/s)", "range (Mbit/s)", "of plain (%)", "CPU (s/GB)", "there and back (µs)"],
+      ["transport", "median (Mbit/s)", "range (Mbit/s)", "of plain (%)", "CPU (s/GB)", "round trip (µs)"],
       carrierRows(transfers),
     ),
   );
 }
 
-/** Of all processors together, since this machine's start. */
+/** Returns the busy time of all CPUs since the host booted. */
 function busyMs(): number {
   return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
 }
 
-/** The one beside this program, where it is bundled; else built. */
+/** Returns the wireguard-go next to this program if it is bundled, and builds one otherwise. */
 async function wireguardGo(): Promise<string> {
-  const beside = join(import.meta.dirname, "wireguard-go");
-  if (existsSync(beside)) return beside;
+  const bundled = join(import.meta.dirname, "wireguard-go");
+  if (existsSync(bundled)) return bundled;
   const { wireguardGo: build } = await import("@cluster-os/tools/parts");
   return build();
 }

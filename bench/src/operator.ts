@@ -1,13 +1,13 @@
 /**
- * What clusternode-operator bears: how soon it acts, what that costs the API, and whether it fits in the chart's limits.
+ * Load-tests clusternode-operator: its reaction times, its load on the API server, and whether it fits in the chart's limits.
  *
  *     make bench-operator     or: node --conditions=@cluster-os/source bench/src/operator.ts [--nodes N] [--peers N]
  *                                 [--rate PER_SECOND] [--rest SECONDS]
  *
- * On a real API server with everything installed runs the operator as its image does: bundled, as its own service account,
- * under the limits of the chart (so as root). The machines are objects without machines: their Leases are renewed and
- * their Nodes reported at the pace of node-agent and kubelet. Prints Markdown on standard output and progress on standard
- * error; takes about four minutes. Ends with 1 if the operator wrote anything while nothing happened.
+ * The operator runs against a real API server with everything installed, as it does in its image: bundled, with its own service
+ * account, and under the chart's limits (which needs root). The nodes are fake: their Leases and Node statuses are updated at the
+ * rates of node-agent and the kubelet. Prints Markdown on standard output and progress on standard error. Takes about four
+ * minutes. Exits with 1 if the operator wrote anything while the cluster was idle.
  */
 import { readFile } from "node:fs/promises";
 import { availableParallelism, loadavg } from "node:os";
@@ -30,7 +30,7 @@ import { Sightings } from "./operator/sightings.ts";
 const USER = "bench";
 const LABEL = "bench";
 const PATIENCE_MS = 180_000;
-/** Longer than an answer of an API server that is slow. */
+/** Longer than a slow API server takes to respond. */
 const SETTLED_MS = 5000;
 
 const { values } = readArguments({
@@ -46,8 +46,8 @@ const restS = Number(values.rest);
 const rate = Number(values.rate);
 
 /**
- * Rejects when somebody wants to stop: what was started is ended all the same. It goes on listening, since execa ends the
- * process at a signal that nobody else listens to.
+ * Rejects on SIGINT or SIGTERM, so that cleanup still runs. The listeners stay registered, because execa kills this process on a
+ * signal that has no other listener.
  */
 const interrupted = new Promise<never>((_, reject) => {
   for (const signal of ["SIGINT", "SIGTERM"] as const)
@@ -59,10 +59,10 @@ const limits = await chartLimits();
 const started = await startCluster();
 if ("missing" in started) throw new Error(started.missing);
 await using api = started;
-await mayDoAll(USER);
+await grantClusterAdmin(USER);
 using client = new KubeClient(await connectAs(api, USER), { userAgent: "cluster-os-bench" });
 const fleet = new Fleet(client, fakeFleet(count, Number(values.peers), "2026-01-01T00:00:00Z"));
-progress(`${count} machines are made`);
+progress(`creating ${count} nodes`);
 await Promise.race([fleet.create(), interrupted]);
 const watching = { client, clock: systemClock, rng: systemRng, logger: silentLogger };
 await using clusterNodes = new Informer<ClusterNodeObject>({ ...watching, resource: CLUSTER_NODES });
@@ -73,27 +73,27 @@ fleet.startHearts();
 
 const latencies: (readonly string[])[] = [];
 const phases: Phase[] = [];
-progress("the operator starts");
-const { operator, begun } = await OperatorProcess.start(api, limits);
+progress("starting the operator");
+const { operator, startedAt } = await OperatorProcess.start(api, limits);
 await using _operator = operator;
 try {
   await phase("cold start", async () => {
-    const readyAt = await sawReady("True", "all are judged");
-    told(
-      "cold start until Ready is judged",
-      [...readyAt.values()].map((to) => ({ from: begun, to })),
+    const readyAt = await waitForReady("True", "all nodes to be evaluated");
+    recordLatency(
+      "cold start until Ready is evaluated",
+      [...readyAt.values()].map((to) => ({ from: startedAt, to })),
     );
   });
-  await phase("at rest", () => delay(restS * 1000));
+  await phase("idle", () => delay(restS * 1000));
   await phase(`${rate} specs changed a second`, () => changeSpecs("steady", rate));
   await phase("all specs changed at once", () => changeSpecs("burst", Number.POSITIVE_INFINITY));
   await phase("all Leases expire", expire);
-  await phase("all come back", async () => {
+  await phase("all nodes return", async () => {
     fleet.startHearts();
-    const readyAt = await sawReady("True", "all are Ready again");
-    told("first renewal until Ready", spans(fleet.firstRenewedAt, readyAt));
+    const readyAt = await waitForReady("True", "all nodes to be Ready again");
+    recordLatency("first renewal until Ready", spans(fleet.firstRenewedAt, readyAt));
   });
-  await phase("at rest again", () => delay(restS * 1000));
+  await phase("idle again", () => delay(restS * 1000));
   await report();
 } catch (error) {
   progress(await operator.lastWords());
@@ -102,11 +102,11 @@ try {
   await fleet.stopHearts();
 }
 
-/** Carries out one phase, and looks at the operator before and once it has nothing left to tell. */
-async function phase(name: string, act: () => Promise<void>): Promise<void> {
+/** Runs one phase. Samples the operator before it, and again once the operator has stopped writing. */
+async function phase(name: string, action: () => Promise<void>): Promise<void> {
   progress(name);
   const before = await operator.look();
-  const after = await Promise.race([act().then(settled), operator.failed, interrupted]);
+  const after = await Promise.race([action().then(settled), operator.failed, interrupted]);
   phases.push({ name, deeds: deedsBetween(before, after), after });
   process.stderr.write(
     `  ${phaseRow(phases.at(-1) as Phase)
@@ -115,7 +115,7 @@ async function phase(name: string, act: () => Promise<void>): Promise<void> {
   );
 }
 
-/** Events are written one after the other, and last: when there was no write for so long it is done. */
+/** Waits until the operator has made no write for SETTLED_MS. Events are written last and sequentially, so it is then done. */
 async function settled() {
   for (let before = await operator.look(); ;) {
     await delay(SETTLED_MS);
@@ -134,9 +134,9 @@ async function changeSpecs(value: string, perSecond: number): Promise<void> {
   const sentAt = await fleet.label(LABEL, value, perSecond);
   const name = perSecond === Number.POSITIVE_INFINITY ? "at once" : `${perSecond}/s`;
   const labelledAt = await labelled.ofAll(fleet.names, "labels on the Nodes", PATIENCE_MS);
-  told(`specs changed, ${name}: until the Node shows it`, spans(sentAt, labelledAt));
+  recordLatency(`specs changed, ${name}: until the Node shows it`, spans(sentAt, labelledAt));
   const confirmedAt = await confirmed.ofAll(fleet.names, "SpecApplied of the new generation", PATIENCE_MS);
-  told(`specs changed, ${name}: until SpecApplied confirms it`, spans(sentAt, confirmedAt));
+  recordLatency(`specs changed, ${name}: until SpecApplied confirms it`, spans(sentAt, confirmedAt));
 }
 
 async function expire(): Promise<void> {
@@ -144,10 +144,13 @@ async function expire(): Promise<void> {
   const expiresAt = new Map(
     [...fleet.renewedAt].map(([name, at]) => [name, at + AGENT_LEASE_SECONDS * 1000]),
   );
-  told("expiry until Ready is Unknown", spans(expiresAt, await sawReady("Unknown", "all are Unknown")));
+  recordLatency(
+    "expiry until Ready is Unknown",
+    spans(expiresAt, await waitForReady("Unknown", "all nodes to be Unknown")),
+  );
 }
 
-async function sawReady(status: string, what: string): Promise<ReadonlyMap<string, number>> {
+async function waitForReady(status: string, what: string): Promise<ReadonlyMap<string, number>> {
   using seen = new Sightings(clusterNodes.store, (node) => {
     return findCondition(node.status?.conditions, "Ready")?.status === status;
   });
@@ -158,7 +161,7 @@ function spans(from: ReadonlyMap<string, number>, to: ReadonlyMap<string, number
   return fleet.names.map((name) => ({ from: from.get(name) ?? Number.NaN, to: to.get(name) ?? Number.NaN }));
 }
 
-function told(name: string, seen: readonly Span[]): void {
+function recordLatency(name: string, seen: readonly Span[]): void {
   latencies.push([name, ...latencyCells(seen)]);
 }
 
@@ -168,20 +171,22 @@ async function report(): Promise<void> {
   const { peak, throttled } = await operator.worst();
   const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(0);
   console.log(
-    `${count} machines, ${availableParallelism()} cores, load ${load} at the end. Longest time between two renewals of a ` +
-      `Lease: ${(longestGapMs / 1000).toFixed(1)} s; failed calls of the machines: ${failures}.\n`,
+    `${count} nodes, ${availableParallelism()} cores, load ${load} at the end. Longest time between two renewals of a ` +
+      `Lease: ${(longestGapMs / 1000).toFixed(1)} s; failed requests from nodes: ${failures}.\n`,
   );
-  const how = ["of", "(1)", "in (s)", "(1/s)", "p50 (ms)", "p99 (ms)", "longest (ms)"];
-  console.log(markdownTable(how, latencies));
+  const headers = ["of", "(1)", "in (s)", "(1/s)", "p50 (ms)", "p99 (ms)", "longest (ms)"];
+  console.log(markdownTable(headers, latencies));
   console.log(markdownTable(PHASE_HEADERS, phases.map(phaseRow)));
   console.log(
-    `Most memory charged: ${mebibytes(peak)} MiB of ${mebibytes(limits.memoryBytes)} MiB; held back by the limit of ` +
+    `Peak memory charged: ${mebibytes(peak)} MiB of ${mebibytes(limits.memoryBytes)} MiB; throttled by the limit of ` +
       `${limits.cpus} CPU in ${throttled} periods of 100 ms.`,
   );
-  for (const { name, deeds } of phases.filter((one) => one.name.startsWith("at rest"))) {
-    const writes = writesOf(deeds);
+  for (const { name, deeds: activity } of phases.filter((one) => one.name.startsWith("idle"))) {
+    const writes = writesOf(activity);
     if (writes === 0) continue;
-    console.log(`\n**${name} it wrote ${writes} times, and nothing had happened.**`);
+    console.log(
+      `\n**In the phase "${name}", the operator made ${writes} writes although nothing had changed.**`,
+    );
     process.exitCode = 1;
   }
 }
@@ -197,8 +202,8 @@ async function chartLimits() {
   return { cpus: parseQuantity(cpu), memoryBytes: parseQuantity(memory) };
 }
 
-/** The user stands for many, each of whom may do only a part of it. */
-async function mayDoAll(user: string): Promise<void> {
+/** Grants cluster-admin, because this one user simulates several clients with narrower permissions. */
+async function grantClusterAdmin(user: string): Promise<void> {
   const args = ["create", "clusterrolebinding", user, "--clusterrole=cluster-admin", `--user=${user}`];
   const { isDone, stderr } = await api.kubectl(args);
   if (!isDone) throw new Error(stderr);

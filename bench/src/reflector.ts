@@ -1,10 +1,10 @@
 /**
- * How long after a fault a change is seen, by libs/kube's informer and by the bare one of @kubernetes/client-node:
+ * Measures how soon after a watch fault a change is observed by libs/kube's informer and by that of @kubernetes/client-node.
  *
  *     make bench-kube     or: node --conditions=@cluster-os/source bench/src/reflector.ts [--rounds N] [--patience SECONDS]
  *
- * Both look at the same API server in memory, with their defaults. Prints Markdown on standard output and progress on
- * standard error; takes about five minutes, most of it for what never comes.
+ * Both watch an in-memory API server, with their defaults. Prints Markdown on standard output and progress on
+ * standard error; takes about five minutes, mostly waiting for timeouts.
  */
 import { Informer, KubeClient, RESOURCES, type ConfigMap } from "@cluster-os/kube";
 import { FakeApiServer, NO_FAULTS, type WatchFault } from "@cluster-os/kube/testing";
@@ -19,10 +19,10 @@ const { values } = readArguments({
 const rounds = Number(values.rounds);
 const patienceS = Number(values.patience);
 
-/** Calls `onSeen` with every value that it sees. Returns how to stop it. */
-type Contender = (fake: FakeApiServer, onSeen: (value: string) => void) => Promise<() => Promise<void>>;
+/** Starts an informer that calls `onSeen` with every value that it observes. Returns a function that stops it. */
+type Implementation = (fake: FakeApiServer, onSeen: (value: string) => void) => Promise<() => Promise<void>>;
 
-const ours: Contender = async (fake, onSeen) => {
+const ours: Implementation = async (fake, onSeen) => {
   const client = new KubeClient(fake.connection);
   const informer = new Informer<ConfigMap>({
     client,
@@ -41,10 +41,10 @@ const ours: Contender = async (fake, onSeen) => {
   };
 };
 
-const theirs: Contender = async (fake, onSeen) => {
+const theirs: Implementation = async (fake, onSeen) => {
   const config = new KubeConfig();
   config.loadFromOptions({
-    // Without this it takes no plain HTTP.
+    // client-node rejects plain HTTP without this option.
     clusters: [{ name: "fake", server: fake.connection.server, skipTLSVerify: true }],
     users: [{ name: "nobody" }],
     contexts: [{ name: "fake", cluster: "fake", user: "nobody" }],
@@ -53,10 +53,10 @@ const theirs: Contender = async (fake, onSeen) => {
   const api = config.makeApiClient(CoreV1Api);
   const list = () => api.listNamespacedConfigMap({ namespace: "default" });
   const informer = makeInformer(config, "/api/v1/namespaces/default/configmaps", list);
-  const look = ({ data }: V1ConfigMap): void => onSeen(data?.["value"] ?? "");
-  informer.on("add", look);
-  informer.on("update", look);
-  // Bare: nobody starts it again.
+  const observe = ({ data }: V1ConfigMap): void => onSeen(data?.["value"] ?? "");
+  informer.on("add", observe);
+  informer.on("update", observe);
+  // Measure the library alone, without code that restarts the informer after an error.
   informer.on("error", () => {});
   await informer.start();
   return () => informer.stop();
@@ -85,26 +85,29 @@ const faults: readonly { readonly name: string; readonly act: (fake: FakeApiServ
 ];
 
 const rows: string[][] = [];
-for (const { name, act } of faults) {
-  const [mine, bare] = [await times(ours, act), await times(theirs, act)];
+for (const { name, act: inject } of faults) {
+  const [mine, bare] = [await times(ours, inject), await times(theirs, inject)];
   rows.push([name, ...cells(mine), ...cells(bare)]);
   process.stderr.write(`${name}: ${rows.at(-1)?.slice(1).join(" ")}\n`);
 }
 const headers = ["fault", "libs/kube: median (s)", "longest (s)", "client-node: median (s)", "longest (s)"];
 process.stdout.write(markdownTable(headers, rows));
-// What gave up may still hold a connection.
+// An informer that gave up may still have an open connection.
 process.exit(0);
 
-/** Seconds from the fault until a change made just after it was seen; Infinity if the patience ended first. */
-async function times(contender: Contender, act: (fake: FakeApiServer) => void): Promise<number[]> {
+/** Measures the seconds from a fault until a change made just after it is observed. A timeout counts as Infinity. */
+async function times(
+  implementation: Implementation,
+  inject: (fake: FakeApiServer) => void,
+): Promise<number[]> {
   const seconds: number[] = [];
-  // What takes long once is not done again: it is a timer.
+  // A slow result is caused by a fixed timer, so repeating it adds nothing.
   while (seconds.length < rounds && seconds.every((time) => time < 10))
-    seconds.push(await time(contender, act));
+    seconds.push(await time(implementation, inject));
   return seconds.sort((left, right) => left - right);
 }
 
-async function time(contender: Contender, act: (fake: FakeApiServer) => void): Promise<number> {
+async function time(implementation: Implementation, inject: (fake: FakeApiServer) => void): Promise<number> {
   await using fake = await FakeApiServer.start([RESOURCES.configMap]);
   const metadata = { name: "map", namespace: "default" };
   fake.world.create("configmaps", {
@@ -114,17 +117,17 @@ async function time(contender: Contender, act: (fake: FakeApiServer) => void): P
     data: { value: "before" },
   });
   const seen = new Set<string>();
-  const stop = await contender(fake, (value) => seen.add(value));
+  const stop = await implementation(fake, (value) => seen.add(value));
   try {
     await waitFor(() => fake.openWatches > 0, { what: "a watch", timeoutMs: 10_000 });
-    // A watch that was good for a while, as most are.
+    // Let the watch run for a while first, as most real watches do before they fail.
     await delay(1200);
-    const begun = performance.now();
-    act(fake);
+    const startedAt = performance.now();
+    inject(fake);
     fake.world.mergePatch("configmaps", "default/map", { data: { value: "after" } });
     const change = { what: "the change", timeoutMs: patienceS * 1000, everyMs: 1 };
     return await waitFor(() => seen.has("after"), change).then(
-      () => (performance.now() - begun) / 1000,
+      () => (performance.now() - startedAt) / 1000,
       () => Number.POSITIVE_INFINITY,
     );
   } finally {

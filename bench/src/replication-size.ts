@@ -1,12 +1,12 @@
 /**
- * What thousands of jobs cost those that keep slurmctld's state: three machines, as processes on this host with node-agent's own limits of
- * memory, over TLS on loopback. Each job has two files, and job_state a kilobyte.
+ * Measures the cost of replicating slurmctld's state with thousands of jobs. Three replicas run as processes on this host, with
+ * node-agent's memory limits, over TLS on loopback. Each job has two files and 1 kB in job_state.
  *
  *     node --conditions=@cluster-os/source bench/src/replication-size.ts [--jobs 1000,5000,10000] [--seconds 20]
  *
- * Prints Markdown: how long it takes until a majority has all of it for the first time, what the leader and a copy use while job_state is
- * written anew every five seconds, as slurmctld does, and how long another machine takes to put all in place and lead after the first one
- * was killed.
+ * Prints Markdown: the time for the initial sync to a majority, the resource use of the leader and a follower while job_state is
+ * rewritten every five seconds (as slurmctld does), and the time for a follower to restore the state and lead after the leader is
+ * killed.
  */
 import type { ChildProcess } from "node:child_process";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
@@ -19,7 +19,7 @@ import { markdownTable } from "./markdown.ts";
 import { IDS, machineOptions, said, startMachine } from "./replication/machines.ts";
 
 const SAVED_EVERY_MS = 5000;
-/** Of infra/systemd/cluster-os-node-agent.service. */
+/** The V8 options in infra/systemd/cluster-os-node-agent.service. */
 const LIMITS = ["--max-semi-space-size=1", "--max-old-space-size=256", "--optimize-for-size"];
 
 const { values } = readArguments({
@@ -37,52 +37,52 @@ const load = loadavg()[0]?.toFixed(1) ?? "?";
 console.log(`Linux ${release()}, ${availableParallelism()} cores, load ${load} at the end\n`);
 const headers = [
   "jobs (n)",
-  "first copied (s)",
+  "initial sync (s)",
   "leader: CPU (% of a core)",
   "RSS (MiB)",
-  "copy: CPU (% of a core)",
+  "follower: CPU (% of a core)",
   "RSS (MiB)",
-  "taken over (s)",
+  "takeover (s)",
 ];
 console.log(markdownTable(headers, rows));
 
 async function measure(jobs: number): Promise<readonly string[]> {
-  // On a disk, where /tmp may be none.
-  const folder = await mkdtemp("/var/tmp/cluster-os-bench-");
-  const machines: ChildProcess[] = [];
+  // Use /var/tmp, because /tmp may be a tmpfs.
+  const directory = await mkdtemp("/var/tmp/cluster-os-bench-");
+  const replicas: ChildProcess[] = [];
   try {
-    const options = await machineOptions(folder);
-    const state = join(folder, "a", "state");
+    const options = await machineOptions(directory);
+    const state = join(directory, "a", "state");
     fill(state, jobs);
-    for (const one of options) machines.push(await startMachine(one, [...process.execArgv, ...LIMITS]));
-    const [leader, copy] = machines as [ChildProcess, ChildProcess];
-    const copiedS = await leads(leader, 1);
-    const before = await Promise.all([leader, copy].map(usageOf));
+    for (const one of options) replicas.push(await startMachine(one, [...process.execArgv, ...LIMITS]));
+    const [leader, follower] = replicas as [ChildProcess, ChildProcess];
+    const copiedS = await timeToLead(leader, 1);
+    const before = await Promise.all([leader, follower].map(usageOf));
     for (let at = 0; at < seconds * 1000; at += SAVED_EVERY_MS) {
       saveJobs(state, jobs, at);
       await delay(SAVED_EVERY_MS);
     }
-    const after = await Promise.all([leader, copy].map(usageOf));
+    const after = await Promise.all([leader, follower].map(usageOf));
     const cells = after.flatMap(({ ticks, rssKib }, at) => [
       ((ticks - (before[at]?.ticks ?? 0)) / seconds).toFixed(1),
       (rssKib / 1024).toFixed(0),
     ]);
     leader.kill("SIGKILL");
-    const takenS = await leads(copy, 2);
+    const takenS = await timeToLead(follower, 2);
     console.error(`${jobs} jobs: copied after ${copiedS} s, taken over after ${takenS} s`);
     return [String(jobs), copiedS, ...cells, takenS];
   } finally {
-    for (const machine of machines) machine.kill("SIGKILL");
-    await rm(folder, { recursive: true, force: true });
+    for (const replica of replicas) replica.kill("SIGKILL");
+    await rm(directory, { recursive: true, force: true });
   }
 }
 
-/** In seconds, until it leads. */
-async function leads(machine: ChildProcess, epoch: number): Promise<string> {
-  const began = performance.now();
-  machine.send({ epoch, replicas: IDS, mayFound: epoch === 1 });
-  await said(machine);
-  return ((performance.now() - began) / 1000).toFixed(1);
+/** Nominates a replica as leader, and returns the seconds until it leads. */
+async function timeToLead(replica: ChildProcess, epoch: number): Promise<string> {
+  const startedAt = performance.now();
+  replica.send({ epoch, replicas: IDS, mayFound: epoch === 1 });
+  await said(replica);
+  return ((performance.now() - startedAt) / 1000).toFixed(1);
 }
 
 async function usageOf({ pid }: ChildProcess): Promise<Usage> {
@@ -92,10 +92,10 @@ async function usageOf({ pid }: ChildProcess): Promise<Usage> {
 
 function fill(state: string, jobs: number): void {
   for (let job = 1; job <= jobs; job += 1) {
-    const own = join(state, `hash.${job % 10}`, `job.${job}`);
-    mkdirSync(own, { recursive: true });
-    writeFileSync(join(own, "script"), `#!/bin/sh\n# job ${job}\n${"sleep 1\n".repeat(40)}`);
-    writeFileSync(join(own, "environment"), `JOB=${job}\0`.repeat(60));
+    const jobDirectory = join(state, `hash.${job % 10}`, `job.${job}`);
+    mkdirSync(jobDirectory, { recursive: true });
+    writeFileSync(join(jobDirectory, "script"), `#!/bin/sh\n# job ${job}\n${"sleep 1\n".repeat(40)}`);
+    writeFileSync(join(jobDirectory, "environment"), `JOB=${job}\0`.repeat(60));
   }
   for (const file of ["node_state", "clustername"]) writeFileSync(join(state, file), file);
   saveJobs(state, jobs, -1);

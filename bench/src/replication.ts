@@ -1,7 +1,7 @@
 /**
- * How far replicas are behind: a burst of jobs is written into a directory as slurmctld writes them - two files of the job, then
- * job_state anew - and each is timed from there until a majority of three machines has it on disk. The machines are processes on
- * this host, over TLS on loopback. Beside it, in the same run, what one machine alone takes to flush the same files.
+ * Measures replication lag. A burst of jobs is written to a directory the way slurmctld writes them: two files per job, then a
+ * new job_state. Each job is timed until a majority of three replicas has it on disk. The replicas are processes on this host,
+ * connected by TLS on loopback. As a baseline, the same run flushes the same files locally, without replication.
  *
  *     node --conditions=@cluster-os/source bench/src/replication.ts [--jobs 500] [--per-second 50]
  *
@@ -27,29 +27,29 @@ const jobs = Number(values.jobs);
 const perSecond = Number(values["per-second"]);
 const signal = new AbortController().signal;
 
-const folder = await mkdtemp(join(tmpdir(), "cluster-os-bench-"));
+const directory = await mkdtemp(join(tmpdir(), "cluster-os-bench-"));
 const followers: ChildProcess[] = [];
 try {
-  const machines = await machineOptions(folder);
-  const [leader, ...others] = machines as [MachineOptions, ...MachineOptions[]];
+  const nodes = await machineOptions(directory);
+  const [leader, ...others] = nodes as [MachineOptions, ...MachineOptions[]];
   const replica = await openMachine(leader);
   for (const options of others) followers.push(await startMachine(options));
   await replica.lead({ epoch: 1, replicas: IDS, mayFound: true }, signal);
   const state = join(leader.folder, "state");
   const rows = [
-    ["flushed on one machine", ...latencyCells(await alone(join(folder, "alone")))],
+    ["flushed locally", ...latencyCells(await flushLocally(join(directory, "alone")))],
     [`${perSecond} jobs/s`, ...latencyCells(await burst(replica, state, 1, 1000 / perSecond))],
     ["as fast as they are written", ...latencyCells(await burst(replica, state, jobs + 1, 0))],
   ];
   const load = loadavg()[0]?.toFixed(1) ?? "?";
   console.log(`Linux ${release()}, ${availableParallelism()} cores, load ${load} at the end\n`);
-  const headers = ["jobs", "count", "whole (s)", "per second (1/s)", "p50 (ms)", "p99 (ms)", "longest (ms)"];
+  const headers = ["jobs", "count", "total (s)", "per second (1/s)", "p50 (ms)", "p99 (ms)", "longest (ms)"];
   console.log(markdownTable(headers, rows));
 } finally {
   for (const process of followers) process.kill("SIGKILL");
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 }
-// Connections to followers that are gone need no goodbye.
+// Exit without closing the connections to the killed followers.
 process.exit();
 
 async function burst(
@@ -58,20 +58,20 @@ async function burst(
   first: number,
   everyMs: number,
 ): Promise<readonly Span[]> {
-  const kept: Promise<Span>[] = [];
-  const began = performance.now();
+  const flushed: Promise<Span>[] = [];
+  const startedAt = performance.now();
   for (let job = first; job < first + jobs; job += 1) {
-    const due = began + (job - first) * everyMs;
+    const due = startedAt + (job - first) * everyMs;
     await delay(Math.max(0, due - performance.now()));
     submit(state, job);
     const from = performance.now();
-    kept.push(replica.flush(signal).then(() => ({ from, to: performance.now() })));
+    flushed.push(replica.flush(signal).then(() => ({ from, to: performance.now() })));
   }
-  return Promise.all(kept);
+  return Promise.all(flushed);
 }
 
-/** The same files, each flushed before the next. */
-async function alone(state: string): Promise<readonly Span[]> {
+/** Measures the baseline: writes the same files without replication, and flushes each in turn. */
+async function flushLocally(state: string): Promise<readonly Span[]> {
   await mkdir(state);
   const spans: Span[] = [];
   for (let job = 1; job <= jobs; job += 1) {
@@ -86,11 +86,11 @@ async function alone(state: string): Promise<readonly Span[]> {
   return spans;
 }
 
-/** Writes what slurmctld writes; gives the files. */
+/** Writes the files that slurmctld writes for a new job, and returns their paths. */
 function submit(state: string, job: number): readonly string[] {
-  const own = join(state, `hash.${job % 10}`, `job.${job}`);
-  mkdirSync(own, { recursive: true });
-  const files = [join(own, "script"), join(own, "environment")];
+  const jobDirectory = join(state, `hash.${job % 10}`, `job.${job}`);
+  mkdirSync(jobDirectory, { recursive: true });
+  const files = [join(jobDirectory, "script"), join(jobDirectory, "environment")];
   for (const path of files) writeFileSync(path, `#!/bin/sh\n# job ${job}\n${"sleep 1\n".repeat(40)}`);
   save(state, "job_state", `state up to ${job}\n`.repeat(300));
   return [...files, join(state, "job_state")];

@@ -1,13 +1,13 @@
 /**
- * How long nobody can submit a job after the machine of SLURM's controller lost its power:
+ * Measures how long job submission is unavailable after the SLURM controller's node loses power.
  *
  *     make bench-slurm-failover     or: node --conditions=@cluster-os/source bench/src/slurm-failover.ts
- *       [--runs 10] of each row   [--default-runs 3] of native failover as it comes, which takes minutes   [--keep]   [--running]
+ *       [--runs 10] per row   [--default-runs 3] of native failover with its default timeout (slow)   [--keep]   [--running]
  *
- * Four machines in a lab of its own: three control-plane servers and a worker. The controller is wished onto the worker, then onto a
- * server; each run cuts that machine's power and tries `sbatch` on another one: anew each second, as many users would, and one after the
- * other, as one user would. Then the same with SLURM's own second controller, on four machines without Cluster-OS. Prints Markdown on
- * standard output and progress on standard error; as root.
+ * Boots its own lab of three control-plane servers and a worker. The controller is placed on the worker, then on a server. Each
+ * run cuts that machine's power and runs `sbatch` on another one in two ways: a new attempt every second, as many users would,
+ * and sequential retries, as one user would. It then measures SLURM's native backup controller on four machines without
+ * Cluster-OS. Prints Markdown on standard output and progress on standard error. Needs root.
  *
  * --running measures only the lab that is up (CLUSTER_OS_LAB), wherever its controller is. With storage, accounting is on.
  */
@@ -25,9 +25,9 @@ import { reportOf, waitUntilHealthy } from "./storage/cluster.ts";
 
 const NAME = "bench";
 const NODES = 4;
-const WELL_MS = 5 * 60_000;
+const RECOVERY_TIMEOUT_MS = 5 * 60_000;
 
-/** What a native controller is set to where its users want it to be soon. */
+/** The SlurmctldTimeout of a native setup that is tuned for fast failover. */
 const SHORT_TIMEOUT_S = 10;
 
 const { values } = readArguments({
@@ -38,8 +38,8 @@ const { values } = readArguments({
     keep: { type: "boolean", default: false },
   },
 });
-const runs = timesOf("runs", 1);
-const defaultRuns = timesOf("default-runs", 0);
+const runs = runCount("runs", 1);
+const defaultRuns = runCount("default-runs", 0);
 
 const lab = new Lab(values.running ? labOptionsFrom(process.env) : { name: NAME });
 const nodes = values.running ? (await lab.machines()).length : NODES;
@@ -52,12 +52,12 @@ console.log(`${nodes} machines in the lab, ${availableParallelism()} cores, load
 console.log(
   markdownTable(
     [
-      "the lost machine was",
+      "failed node",
       "runs (n)",
-      "slurmctld runs: median (s)",
+      "slurmctld started: median (s)",
       "a new `sbatch`: median (s)",
       "longest (s)",
-      "one begun at the cut, and repeated: median (s)",
+      "`sbatch` retried since the power cut: median (s)",
       "longest (s)",
     ],
     rows,
@@ -70,11 +70,11 @@ async function measureOurs(): Promise<(readonly string[])[]> {
     const slurm = new SlurmLab(lab);
     await slurm.boot(NODES);
     for (const role of ["worker", "server"] as const) {
-      const home = await slurm.machineOfRole(role);
-      await slurm.prefer(home.node);
+      const controller = await slurm.machineOfRole(role);
+      await slurm.prefer(controller.node);
       const failovers: Failover[] = [];
       for (let run = 1; run <= runs; run += 1) {
-        const failover = await loseController(slurm, home);
+        const failover = await loseController(slurm, controller);
         console.error(`${role}, ${run} of ${runs}: ${JSON.stringify(failover)}`);
         failovers.push(failover);
       }
@@ -97,13 +97,14 @@ async function measureRunning(): Promise<readonly string[]> {
   const failovers: Failover[] = [];
   while (failovers.length < runs) {
     if (hasStorage) await waitUntilHealthy(lab);
-    if (hasAccounting) await waitFor(canQuery, { what: "sacct", timeoutMs: WELL_MS, everyMs: 2000 });
-    const home = await waitFor(() => slurm.controller(), {
+    if (hasAccounting)
+      await waitFor(canQuery, { what: "sacct", timeoutMs: RECOVERY_TIMEOUT_MS, everyMs: 2000 });
+    const controller = await waitFor(() => slurm.controller(), {
       what: "a controller",
-      timeoutMs: WELL_MS,
+      timeoutMs: RECOVERY_TIMEOUT_MS,
       everyMs: 1000,
     });
-    failovers.push(await loseController(slurm, home));
+    failovers.push(await loseController(slurm, controller));
     console.error(`${failovers.length} of ${runs}: ${JSON.stringify(failovers.at(-1))}`);
   }
   return failoverRow(`the controller's, with accounting ${hasAccounting ? "on" : "off"}`, failovers);
@@ -111,34 +112,38 @@ async function measureRunning(): Promise<readonly string[]> {
 
 async function loseController(
   slurm: SlurmLab,
-  home: { readonly node: string; readonly machine: Machine },
+  controller: { readonly node: string; readonly machine: Machine },
 ): Promise<Failover> {
-  const isWell = async (): Promise<boolean> => {
+  const isHealthy = async (): Promise<boolean> => {
     const { status } = await slurm.cluster();
     return (
-      status?.activeController?.node === home.node &&
+      status?.activeController?.node === controller.node &&
       findCondition(status.conditions, "FailoverReady")?.status === "True" &&
       status.nodes?.available === nodes &&
-      // The name has to be the new controller's everywhere before it is taken away again.
-      (await submitHeld(await slurm.machineBeside(home.machine)))
+      // The controller's hostname must resolve to the new controller everywhere before the next power cut.
+      (await submitHeld(await slurm.machineBeside(controller.machine)))
     );
   };
-  await waitFor(isWell, {
-    what: `a controller on ${home.node}, with copies`,
-    timeoutMs: WELL_MS,
+  await waitFor(isHealthy, {
+    what: `a controller on ${controller.node}, with replicas`,
+    timeoutMs: RECOVERY_TIMEOUT_MS,
     everyMs: 1000,
   });
-  const user = await slurm.machineBeside(home.machine);
+  const user = await slurm.machineBeside(controller.machine);
   const submit = (): Promise<boolean> => submitHeld(user);
-  const { cutAt, ...acknowledged } = await cutPower({ machine: home.machine, submit, timeoutMs: WELL_MS });
+  const { cutAt, ...acknowledged } = await cutPower({
+    machine: controller.machine,
+    submit,
+    timeoutMs: RECOVERY_TIMEOUT_MS,
+  });
   const startedMs = (await slurm.slurmctldStartedAtMs()) - cutAt;
   await cancelAll(user);
-  await home.machine.start();
+  await controller.machine.start();
   return { startedMs, ...acknowledged };
 }
 
-function timesOf(option: "runs" | "default-runs", least: number): number {
-  const times = Number(values[option]);
-  if (Number.isInteger(times) && times >= least) return times;
-  throw new Error(`--${option} ${values[option]}: how often is a whole number from ${least} on`);
+function runCount(option: "runs" | "default-runs", minimum: number): number {
+  const count = Number(values[option]);
+  if (Number.isInteger(count) && count >= minimum) return count;
+  throw new Error(`--${option} must be ${minimum} or more, not "${values[option]}"`);
 }

@@ -1,13 +1,14 @@
 /**
- * What it costs SLURM that its controller's state is kept on three machines:
+ * Measures how replicating slurmctld's state to three nodes affects SLURM's throughput.
  *
  *     make bench-slurm-throughput     or: node --conditions=@cluster-os/source bench/src/slurm-throughput.ts
- *       [--jobs 500] of each run   [--runs 4] of each   [--rest 30] seconds at rest   [--keep]
+ *       [--jobs 500] per run   [--runs 4] per mode   [--rest 30] seconds of idle measurement   [--keep]
  *
- * Three machines in a lab of its own. The same slurmctld on the same machine: first kept, as node-agent keeps it; then bare, started
- * by hand with the same configuration, while node-agent leaves SLURM alone on all machines. Each time jobs are submitted from another
- * machine, and others are run. Three machines on a small host wait for each other's processors, so that submissions are measured once more
- * while SLURM has one for itself. Prints Markdown on standard output and progress on standard error; as root.
+ * Boots its own lab of three machines. The same slurmctld runs on the same machine in two modes: managed by node-agent, and then
+ * bare, started directly with the same configuration while node-agent ignores SLURM on all machines. Each mode measures the rates
+ * of job submission from another machine and of job completion. Three machines compete for a small host's CPUs, so submissions
+ * are measured again with a CPU dedicated to SLURM. Prints Markdown on standard output and progress on standard error. Needs
+ * root.
  */
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
@@ -27,9 +28,9 @@ import { jobsPerSecond, MANY_AT_A_TIME, roomFor, submissionsPerSecond } from "./
 
 const NAME = "bench";
 const NODES = 3;
-const WELL_MS = 5 * 60_000;
-/** A job takes twenty times as long to get through as to be submitted: one of so many is enough. */
-const THROUGH_SHARE = 3;
+const HEALTHY_TIMEOUT_MS = 5 * 60_000;
+/** Running a job takes about 20 times as long as submitting it, so the completion test divides the job count by this. */
+const COMPLETION_JOBS_DIVISOR = 3;
 
 const { values } = readArguments({
   options: {
@@ -43,25 +44,25 @@ const jobs = Number(values.jobs);
 const runs = Number(values.runs);
 const restS = Number(values.rest);
 
-/** All in a second. */
+/** Rates in jobs per second. */
 interface Speeds {
-  /** Submitted one after the other, and many at a time. */
+  /** The submission rates, sequential and concurrent. */
   readonly alone: number;
   readonly submitted: number;
   readonly through: number;
-  /** The same with a processor for SLURM itself. */
+  /** The submission rates with a CPU dedicated to SLURM. */
   readonly aloneApart: number;
   readonly submittedApart: number;
 }
 const TITLES: Readonly<Record<keyof Speeds, string>> = {
-  alone: "submitted one after the other",
+  alone: "submitted sequentially",
   submitted: `submitted ${MANY_AT_A_TIME} at a time`,
-  through: "through",
-  aloneApart: "submitted one after the other",
+  through: "completed",
+  aloneApart: "submitted sequentially",
   submittedApart: `submitted ${MANY_AT_A_TIME} at a time`,
 };
 
-interface Place {
+interface Placement {
   readonly controller: Machine;
   readonly user: Machine;
 }
@@ -73,12 +74,12 @@ try {
   const slurm = new SlurmLab(lab);
   const machines = await lab.machines();
   const first = await settled(slurm, machines);
-  const daemons = await atRestAndInBurst(first);
-  const kept = await measure("kept", first.user, machines);
+  const daemons = await measureDaemons(first);
+  const replicated = await measure("replicated", first.user, machines);
   await goBare(machines, first.controller);
-  await takesJobs(first.user);
+  await waitUntilAcceptingJobs(first.user);
   const bare = await measure("bare", first.user, machines);
-  tell(kept, bare, daemons);
+  report(replicated, bare, daemons);
 } finally {
   if (!values.keep) await lab.down();
 }
@@ -102,7 +103,7 @@ async function measure(
       submitted,
       aloneApart,
       submittedApart,
-      through: await jobsPerSecond(user, Math.ceil(jobs / THROUGH_SHARE)),
+      through: await jobsPerSecond(user, Math.ceil(jobs / COMPLETION_JOBS_DIVISOR)),
     };
     console.error(`${name}, ${run} of ${runs}: ${JSON.stringify(speeds)}`);
     found.push(speeds);
@@ -110,10 +111,10 @@ async function measure(
   return found;
 }
 
-/** Where the controller runs, once all is well, and a machine beside it. */
-async function settled(slurm: SlurmLab, machines: readonly Machine[]): Promise<Place> {
+/** Waits until SLURM is healthy. Returns the controller's machine and another one to submit from. */
+async function settled(slurm: SlurmLab, machines: readonly Machine[]): Promise<Placement> {
   let node = "";
-  const isWell = async (): Promise<boolean> => {
+  const isHealthy = async (): Promise<boolean> => {
     const { status } = await slurm.cluster();
     node = status?.activeController?.node ?? "";
     return (
@@ -122,23 +123,27 @@ async function settled(slurm: SlurmLab, machines: readonly Machine[]): Promise<P
       status?.nodes?.available === NODES
     );
   };
-  await waitFor(isWell, { what: "a controller with copies", timeoutMs: WELL_MS, everyMs: 1000 });
+  await waitFor(isHealthy, {
+    what: "a controller with replicas",
+    timeoutMs: HEALTHY_TIMEOUT_MS,
+    everyMs: 1000,
+  });
   for (const controller of machines)
     if ((await controller.run(["hostname"])).trim() === node) {
       const user = await slurm.machineBeside(controller);
-      await takesJobs(user);
+      await waitUntilAcceptingJobs(user);
       return { controller, user };
     }
   throw new Error(`no machine of the lab is ${node}`);
 }
 
-async function takesJobs(user: Machine): Promise<void> {
+async function waitUntilAcceptingJobs(user: Machine): Promise<void> {
   const isIdle = async (): Promise<boolean> => {
     const { stdout } = await user.exec(["sinfo", "--noheader", "--Node", "--format=%T"]);
     const states = stdout.trim().split("\n");
     return states.length === NODES && states.every((state) => state === "idle") && (await submitHeld(user));
   };
-  await waitFor(isIdle, { what: "all nodes idle", timeoutMs: WELL_MS, everyMs: 1000 });
+  await waitFor(isIdle, { what: "all nodes idle", timeoutMs: HEALTHY_TIMEOUT_MS, everyMs: 1000 });
   await cancelAll(user);
 }
 
@@ -148,14 +153,14 @@ interface Daemons {
   readonly burstS: number;
 }
 
-/** What slurmctld and who keeps its state use while nothing happens, and while jobs are submitted. */
-async function atRestAndInBurst({ controller, user }: Place): Promise<Daemons> {
+/** Measures the resource use of slurmctld and node-agent, while idle and during a burst of submissions. */
+async function measureDaemons({ controller, user }: Placement): Promise<Daemons> {
   const watched = [
     { machine: controller, role: "the controller's", unit: KEPT_UNIT },
     { machine: controller, role: "the controller's", unit: AGENT_UNIT },
-    { machine: user, role: "one with a copy", unit: AGENT_UNIT },
+    { machine: user, role: "one with a replica", unit: AGENT_UNIT },
   ];
-  const look = (): Promise<readonly Usage[]> =>
+  const sample = (): Promise<readonly Usage[]> =>
     Promise.all(
       watched.map(async ({ machine, unit }) => {
         const usage = await usageOf(machine, unit);
@@ -168,24 +173,28 @@ async function atRestAndInBurst({ controller, user }: Place): Promise<Daemons> {
       const [one, other] = [before[at], after[at]];
       return one && other ? [{ machine: role, unit, before: one, after: other }] : [];
     });
-  const start = await look();
+  const start = await sample();
   await delay(restS * 1000);
-  const rested = await look();
-  const began = performance.now();
+  const afterIdle = await sample();
+  const startedAt = performance.now();
   await submissionsPerSecond(user, jobs, MANY_AT_A_TIME);
-  const burstS = (performance.now() - began) / 1000;
-  const burst = await look();
-  return { rest: between(start, rested), burst: between(rested, burst), burstS };
+  const burstS = (performance.now() - startedAt) / 1000;
+  const burst = await sample();
+  return { rest: between(start, afterIdle), burst: between(afterIdle, burst), burstS };
 }
 
-function tell(kept: readonly Speeds[], bare: readonly Speeds[], { rest, burst, burstS }: Daemons): void {
+function report(
+  replicated: readonly Speeds[],
+  bare: readonly Speeds[],
+  { rest, burst, burstS }: Daemons,
+): void {
   const load = loadavg()[0]?.toFixed(1) ?? "?";
   console.log(`${NODES} machines in the lab, ${availableParallelism()} cores, load ${load} at the end\n`);
-  console.log(speedTable(["alone", "submitted", "through"], kept, bare));
-  console.log("While SLURM has a processor for itself, and Kubernetes stands still:\n");
-  console.log(speedTable(["aloneApart", "submittedApart"], kept, bare));
+  console.log(speedTable(["alone", "submitted", "through"], replicated, bare));
+  console.log("With a CPU dedicated to SLURM, and Kubernetes paused:\n");
+  console.log(speedTable(["aloneApart", "submittedApart"], replicated, bare));
   const columns = ["machine", "unit", "PSS (MiB)", "RSS (MiB)", "CPU (% of a core)"];
-  console.log(`While nothing happens, for ${restS} s:\n`);
+  console.log(`Idle for ${restS} s:\n`);
   console.log(markdownTable(columns, daemonRows(rest, restS)));
   console.log(`While ${jobs} jobs are submitted and cancelled, for ${burstS.toFixed(1)} s:\n`);
   console.log(markdownTable(columns, daemonRows(burst, burstS)));
@@ -193,7 +202,7 @@ function tell(kept: readonly Speeds[], bare: readonly Speeds[], { rest, burst, b
 
 function speedTable(
   columns: readonly (keyof Speeds)[],
-  kept: readonly Speeds[],
+  replicated: readonly Speeds[],
   bare: readonly Speeds[],
 ): string {
   const median = (speeds: readonly Speeds[], column: keyof Speeds): number =>
@@ -209,10 +218,13 @@ function speedTable(
       Math.min(...speeds.map((one) => one[column])).toFixed(1),
     ]),
   ];
-  const ratios = columns.flatMap((column) => [(median(kept, column) / median(bare, column)).toFixed(2), ""]);
+  const ratios = columns.flatMap((column) => [
+    (median(replicated, column) / median(bare, column)).toFixed(2),
+    "",
+  ]);
   return markdownTable(
     ["", "runs (n)", ...columns.flatMap((column) => [`${TITLES[column]}: median (1/s)`, "lowest (1/s)"])],
-    [row("kept on three machines", kept), row("bare", bare), ["kept, of bare", "", ...ratios]],
+    [row("replicated to three nodes", replicated), row("bare", bare), ["replicated / bare", "", ...ratios]],
   );
 }
 

@@ -1,13 +1,13 @@
-/** A line that `cluster-os up` printed: something was reached. */
+/** A progress line of `cluster-os up`. */
 export interface Reached {
-  /** Seconds since `up` began. */
+  /** Seconds since `up` started. */
   readonly seconds: number;
   /** The machine it happened on; undefined for the lab as a whole. */
   readonly machine: string | undefined;
   readonly what: string;
 }
 
-/** What `cluster-os up` reported, in its order. */
+/** Parses the progress lines of `cluster-os up`, in order. */
 export function parseSteps(output: string): readonly Reached[] {
   return [...output.matchAll(/^ +([0-9]+\.[0-9]) s {2}(?:(m[0-9]+) )?(.+)$/gm)].map(
     ([, seconds, machine, what]) => ({
@@ -18,28 +18,28 @@ export function parseSteps(output: string): readonly Reached[] {
   );
 }
 
-/** One row per step of machines: the first machine's time and the last one's. Steps of the lab are rows of their own. */
-export function stepRows(reached: readonly Reached[], machines: number): readonly (readonly string[])[] {
-  const steps = [...new Set(reached.map(({ machine, what }) => nameOf(machine, what)))];
+/** Returns one row per step, with the times of the first and last machine to reach it. Lab-wide steps have a single time. */
+export function stepRows(progress: readonly Reached[], machines: number): readonly (readonly string[])[] {
+  const steps = [...new Set(progress.map(({ machine, what }) => nameOf(machine, what)))];
   return steps.map((step) => {
-    const times = reached
+    const times = progress
       .filter(({ machine, what }) => nameOf(machine, what) === step)
       .map(({ seconds }) => seconds);
-    const isOfMachines =
-      times.length > 1 || reached.some(({ machine, what }) => machine !== undefined && what === step);
+    const isPerMachine =
+      times.length > 1 || progress.some(({ machine, what }) => machine !== undefined && what === step);
     const first = Math.min(...times).toFixed(1);
     return [
       step,
       first,
-      isOfMachines ? Math.max(...times).toFixed(1) : first,
-      isOfMachines ? `${times.length}/${machines}` : "",
+      isPerMachine ? Math.max(...times).toFixed(1) : first,
+      isPerMachine ? `${times.length}/${machines}` : "",
     ];
   });
 }
 
-/** The same step on different machines has one name; nodes have names of their own, which differ at each run. */
+/** Normalizes a step's text, so that it is the same for all machines and does not contain the random node name. */
 function nameOf(machine: string | undefined, what: string): string {
-  if (machine !== undefined) return /^is n-/.test(what) ? "local API answers" : what;
+  if (machine !== undefined) return /^is n-/.test(what) ? "local API responds" : what;
   if (/^n-\S+ is Ready$/.test(what)) return "ClusterNode is Ready";
   return what.replace(/ m[0-9]+$/, " a machine");
 }

@@ -1,5 +1,5 @@
 /**
- * Builds the stick, installs one emulated PC from it, and waits for the first job:
+ * Builds the USB install image, installs one emulated PC from it, and waits for the first job:
  *
  *     make bench-stick     or: node --conditions=@cluster-os/source bench/src/stick.ts [--no-build]
  *

@@ -4,7 +4,7 @@ import { costRows, COST_HEADERS, TIME_HEADERS, timeRows, type Score } from "../s
 import { Serf } from "../src/gossip/serf.ts";
 
 const usage = { pssKib: 0, rssKib: 0, ticks: 0 };
-const score: Score = {
+const result: Score = {
   name: "ours",
   size: 5,
   agreeMs: [900, 100, 500, 300],
@@ -17,19 +17,19 @@ const score: Score = {
   },
 };
 
-describe("gossip beside serf", () => {
-  it("has the median and the longest of all runs", () => {
-    expect(timeRows([score])).to.deep.equal([["5", "ours", "0.40", "0.90", "4.00", "9.00"]]);
-    expect(timeRows([score])[0]).to.have.length(TIME_HEADERS.length);
+describe("the gossip benchmark", () => {
+  it("reports the median and the maximum of all runs", () => {
+    expect(timeRows([result])).to.deep.equal([["5", "ours", "0.40", "0.90", "4.00", "9.00"]]);
+    expect(timeRows([result])[0]).to.have.length(TIME_HEADERS.length);
   });
 
-  it("has what each member uses, ticks being hundredths of a second", () => {
-    // 100 ticks are one second of processor time, of five members in 20 s: one hundredth of a core each.
-    expect(costRows([score])).to.deep.equal([["5", "ours", "1234", "1.00", "2.0", "3.0"]]);
-    expect(costRows([score])[0]).to.have.length(COST_HEADERS.length);
+  it("reports the usage per member, from ticks of 10 ms", () => {
+    // 100 ticks are one second of CPU time. Over five members and 20 s, that is 1 % of a core each.
+    expect(costRows([result])).to.deep.equal([["5", "ours", "1234", "1.00", "2.0", "3.0"]]);
+    expect(costRows([result])[0]).to.have.length(COST_HEADERS.length);
   });
 
-  it("reads what members say of each other, and nothing else", () => {
+  it("parses membership events and ignores other lines", () => {
     const serf = new Serf("/usr/bin/serf");
     const lines = [
       "2026/11/22 01:02:03 [INFO] serf: EventMemberJoin: m12 10.0.0.12",

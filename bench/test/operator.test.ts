@@ -17,7 +17,7 @@ workqueue_depth{name="clusternode"} 0
 up 1
 `;
 
-function look(at: number, ticks: number, metrics: string): Look {
+function snapshot(at: number, ticks: number, metrics: string): Look {
   const usage = { pssKib: 61_440, rssKib: 92_160, ticks };
   return { at, usage, charged: 40 * 2 ** 20, samples: parseSamples(metrics) };
 }
@@ -32,9 +32,9 @@ describe("latencies", () => {
     it(`${share} of four values`, () => expect(percentile([1, 2, 3, 4], share)).to.equal(expected));
   }
 
-  it("of none are no numbers", () => expect(percentile([], 0.5)).to.be.NaN);
+  it("are NaN without values", () => expect(percentile([], 0.5)).to.be.NaN);
 
-  it("are told with their number, the whole time and the rate", () => {
+  it("are reported with their count, total time and rate", () => {
     const spans = [0, 1, 2, 3, 4].map((second) => ({
       from: second * 1000,
       to: second * 1000 + 100 * (second + 1),
@@ -43,7 +43,7 @@ describe("latencies", () => {
   });
 });
 
-describe("what the operator did", () => {
+describe("the operator's activity", () => {
   it("is read from its metrics", () => {
     const samples = parseSamples(METRICS);
     expect(samples).to.have.length(6);
@@ -53,20 +53,20 @@ describe("what the operator did", () => {
     expect(total(samples, "unheard_of")).to.equal(0);
   });
 
-  it("is what grew between two looks, and its lease is no write of note", () => {
+  it("is the difference between two snapshots, and excludes Lease renewals from the writes", () => {
     const later = METRICS.replace("} 7", "} 10")
       .replace("} 4", "} 6")
       .replace('_sum{verb="PATCH"} 1', '_sum{verb="PATCH"} 1.6');
-    const deeds = deedsBetween(look(0, 100, METRICS), look(2000, 110, later));
-    expect(deeds).to.include({ seconds: 2, patches: 3, puts: 2, posts: 0, reconciles: 0 });
-    expect(deeds.cpuShare).to.be.closeTo(0.05, 1e-9);
-    expect(deeds.answerMs).to.be.closeTo(200, 1e-6);
-    expect(writesOf(deeds)).to.equal(3);
+    const activity = deedsBetween(snapshot(0, 100, METRICS), snapshot(2000, 110, later));
+    expect(activity).to.include({ seconds: 2, patches: 3, puts: 2, posts: 0, reconciles: 0 });
+    expect(activity.cpuShare).to.be.closeTo(0.05, 1e-9);
+    expect(activity.answerMs).to.be.closeTo(200, 1e-6);
+    expect(writesOf(activity)).to.equal(3);
   });
 
   it("is a row of the table", () => {
-    const after = look(2000, 110, METRICS);
-    const row = phaseRow({ name: "at rest", deeds: deedsBetween(look(0, 100, METRICS), after), after });
+    const after = snapshot(2000, 110, METRICS);
+    const row = phaseRow({ name: "idle", deeds: deedsBetween(snapshot(0, 100, METRICS), after), after });
     expect(row).to.have.length(PHASE_HEADERS.length);
     expect(row.slice(-4)).to.deep.equal(["5.0", "60", "90", "40"]);
   });
@@ -83,11 +83,11 @@ describe("quantities", () => {
   }
 
   for (const text of ["", "Mi", "1 Mi", "1Xi"]) {
-    it(`"${text}" is none`, () => expect(() => parseQuantity(text)).to.throw(RangeError));
+    it(`rejects "${text}"`, () => expect(() => parseQuantity(text)).to.throw(RangeError));
   }
 });
 
-describe("fake machines", () => {
+describe("fake nodes", () => {
   const fleet = fakeFleet(300, 16, "2026-01-01T00:00:00Z");
 
   it("are all different", () => {
@@ -105,7 +105,7 @@ describe("fake machines", () => {
     }
   });
 
-  it("list as many peers as they should, never themselves", () => {
+  it("list the requested number of peers, excluding themselves", () => {
     for (const { name, agentStatus } of fleet) {
       const peers = (agentStatus.mesh?.peers ?? []).map(({ node }) => node);
       expect(new Set(peers).size).to.equal(16);

@@ -25,5 +25,5 @@ describe("the storage table", () => {
     expect(rows[1]?.slice(1)).to.deep.equal(["45", "10, 20, 100", "20"]);
   });
 
-  it("says what was not measured", () => expect(rows[0]?.[2]).to.equal("not measured"));
+  it("marks values that were not measured", () => expect(rows[0]?.[2]).to.equal("not measured"));
 });

@@ -18,31 +18,31 @@ $ kubectl get clusternodes -o wide
 NAME           ROLES
 `;
 
-describe("steps of a formation", () => {
-  it("are read from what up prints, and nothing else of it", () => {
+describe("formation steps", () => {
+  it("are parsed from the output of up, ignoring other lines", () => {
     expect(parseSteps(UP)).to.have.length(9);
     expect(parseSteps(UP)[5]).to.deep.equal({ seconds: 5, machine: "m2", what: "mesh up" });
   });
 
-  it("have the first machine's time and the last one's", () => {
+  it("have the times of the first and last machine", () => {
     expect(stepRows(parseSteps(UP), 2)).to.deep.equal([
       ["checked this host", "0.4", "0.4", ""],
       ["started a machine", "2.0", "2.1", "2/2"],
-      ["local API answers", "3.0", "3.2", "2/2"],
+      ["local API responds", "3.0", "3.2", "2/2"],
       ["mesh up", "5.0", "5.5", "2/2"],
       ["ClusterNode is Ready", "41.0", "42.5", "2/2"],
     ]);
   });
 });
 
-describe("daemons at rest", () => {
-  it("are read from proc, whatever the program is called", () => {
+describe("daemon resource usage", () => {
+  it("is parsed from /proc, even with parentheses in the process name", () => {
     const smaps = "Rss:               2048 kB\nPss:               1024 kB\nPss_Dirty:          12 kB\n";
     const stat = "77 (a) b (c) S 1 77 77 0 -1 4194560 1 2 3 4 30 12 0 0 20 0 1 0 999 1 1";
     expect(parseUsage(smaps, stat)).to.deep.equal({ pssKib: 1024, rssKib: 2048, ticks: 42 });
   });
 
-  it("are shown with memory at the end and the processor's share between", () => {
+  it("is shown as the final memory use and the mean CPU use", () => {
     const usage = { pssKib: 1024, rssKib: 2048, ticks: 10 };
     const after = addUsage(usage, { pssKib: 512, rssKib: 0, ticks: 30 });
     expect(daemonRows([{ machine: "m1", unit: "x", before: usage, after }], 30)).to.deep.equal([
@@ -50,15 +50,15 @@ describe("daemons at rest", () => {
     ]);
   });
 
-  it("make a table that Markdown aligns", () => {
+  it("is formatted as a Markdown table with right-aligned numbers", () => {
     expect(markdownTable(["daemon", "PSS (MiB)"], [["x", "1.5"]])).to.equal(
       "| daemon | PSS (MiB) |\n| --- | ---: |\n| x | 1.5 |\n",
     );
   });
 });
 
-describe("losses of SLURM's controller", () => {
-  it("are a row of medians and the longest", () => {
+describe("SLURM controller failovers", () => {
+  it("are formatted as a row of medians and maximums", () => {
     const failovers = [9000, 31_000, 12_000].map((ms) => ({
       startedMs: ms - 2000,
       newMs: ms,
@@ -68,7 +68,7 @@ describe("losses of SLURM's controller", () => {
     expect(failoverRow("a worker", failovers)).to.deep.equal(cells);
   });
 
-  it("say nothing of a slurmctld that nobody had to start", () => {
+  it("omit slurmctld's start time if a backup was already running", () => {
     const cells = ["the first of two", "1", "", "20.6", "20.6", "30.1", "30.1"];
     expect(failoverRow("the first of two", [{ newMs: 20_600, repeatedMs: 30_100 }])).to.deep.equal(cells);
   });

@@ -22,7 +22,7 @@ export async function bootS(lab: Lab, addons: "with" | "without"): Promise<numbe
   const readyAt = (await timesOf(lab, UP, /^n-\S+ is Ready$/))[NODES - 1];
   if (onAt === undefined || readyAt === undefined)
     throw new Error("`cluster-os up` did not report each machine's start and readiness");
-  if (addons === "without") await Promise.all(machines.map(refuseAddonsImage));
+  if (addons === "without") await Promise.all(machines.map(requireNoAddonsImage));
   return (readyAt - onAt) / 1000;
 }
 
@@ -35,7 +35,7 @@ export async function useAddons(lab: Lab): Promise<void> {
   await delay(SETTLE_MS);
 }
 
-async function refuseAddonsImage(machine: Machine): Promise<void> {
+async function requireNoAddonsImage(machine: Machine): Promise<void> {
   const images = await machine.run(["ctr", "--namespace=k8s.io", "images", "list", "--quiet"]);
   if (images.includes("/cluster-os/addons:"))
     throw new Error(`${machine.name} imported the add-ons before they were deleted; run the benchmark again`);

@@ -4,56 +4,58 @@ import { holderOf, lead, readyNodes, votersOf } from "./observed.ts";
 import type { ServerApi } from "./server-api.ts";
 import { WriteStream } from "./writes.ts";
 
-/** A cluster in a lab, whoever made it. */
+/** A cluster under test, created by Cluster-OS or by plain kubeadm. */
 export interface Subject {
   readonly name: string;
   readonly machines: readonly Machine[];
-  /** The API as the machines that serve now see it; of those without power, nothing. */
+  /** Returns an API client for each current server. Powered-off machines are omitted. */
   readonly servers: () => Promise<readonly ServerApi[]>;
-  /** Whether somebody takes a lost server's place without a person. */
+  /** Whether a failed server is replaced automatically. */
   readonly heals: boolean;
-  /** A Lease of a controller that runs as a pod beside Kubernetes' own. */
+  /** The leader election Lease of an operator that runs as a pod. */
   readonly operator?: { readonly namespace: string; readonly lease: string };
 }
 
-/** What the loss of the server that led everything cost, in milliseconds since its power was cut. */
+/** The recovery times after the leading server fails, in milliseconds since its power was cut. */
 export interface Loss {
-  /** Longest time without an acknowledged write on another server. */
+  /** The longest time without an acknowledged write on another server. */
   readonly silentMs: number;
-  /** Until another one leads Kubernetes' controllers. */
+  /** The time until another kube-controller-manager is the leader. */
   readonly controllersMs: number;
-  /** The same of the operator, where the lost machine had its leader. */
+  /** The same for the operator, if its leader ran on the failed machine. */
   readonly operatorMs?: number;
-  /** Until etcd has as many votes again, none of the lost one. */
+  /** The time until etcd has its previous number of voters, excluding the failed member. */
   readonly votersMs?: number;
 }
 
-const WELL_MS = 5 * 60_000;
+const RECOVERY_TIMEOUT_MS = 5 * 60_000;
 const CONTROLLERS = { namespace: "kube-system", lease: "kube-controller-manager" };
 
-/** Cuts the power of the server that leads controllers and etcd; gives the machine its power back at the end. */
+/** Cuts the power of the server that leads the controllers and etcd, measures the recovery, and restarts the machine. */
 export async function loseLeader(subject: Subject): Promise<Loss> {
-  await allWell(subject);
+  await waitUntilHealthy(subject);
   const { victim, others } = await leaderOf(subject);
-  const user = others[0] ?? fail("there is no other server");
-  const operator = await operatorAt(subject, user, victim.node);
-  const voters = (await votersOf(user)).size;
-  const writes = new WriteStream(user);
+  const client = others[0] ?? fail("there is no other server");
+  const operator = await operatorAt(subject, client, victim.node);
+  const voters = (await votersOf(client)).size;
+  const writes = new WriteStream(client);
   await writes.begin();
   const cutAt = performance.now();
   await victim.machine.kill();
-  const since = <T>(what: string, look: () => Promise<T | undefined | false>): Promise<number> =>
-    waitFor(look, { what, timeoutMs: WELL_MS, everyMs: 250 }).then(() => performance.now() - cutAt);
-  const isElsewhere = async ({ namespace, lease }: typeof CONTROLLERS, before: string): Promise<boolean> => {
-    const holder = await holderOf(user, namespace, lease);
+  const timeUntil = <T>(what: string, check: () => Promise<T | undefined | false>): Promise<number> =>
+    waitFor(check, { what, timeoutMs: RECOVERY_TIMEOUT_MS, everyMs: 250 }).then(
+      () => performance.now() - cutAt,
+    );
+  const hasNewHolder = async ({ namespace, lease }: typeof CONTROLLERS, before: string): Promise<boolean> => {
+    const holder = await holderOf(client, namespace, lease);
     return holder !== undefined && holder !== "" && holder !== before;
   };
   const [controllersMs, operatorMs, votersMs] = await Promise.all([
-    since("other controllers", () => isElsewhere(CONTROLLERS, victim.holder)),
-    operator && since("another operator", () => isElsewhere(operator, operator.holder)),
+    timeUntil("a new controller leader", () => hasNewHolder(CONTROLLERS, victim.holder)),
+    operator && timeUntil("a new operator leader", () => hasNewHolder(operator, operator.holder)),
     subject.heals
-      ? since("as many votes", async () => {
-          const now = await votersOf(user);
+      ? timeUntil("the previous number of voters", async () => {
+          const now = await votersOf(client);
           return now.size === voters && !now.has(victim.node);
         })
       : undefined,
@@ -68,9 +70,9 @@ export async function loseLeader(subject: Subject): Promise<Loss> {
   };
 }
 
-/** Cuts everybody's power at once and gives it back at once: how long until each node is Ready, in milliseconds. */
+/** Power-cycles all machines at once. Returns the milliseconds from power-on until every node is Ready. */
 export async function cyclePower(subject: Subject): Promise<number> {
-  await allWell(subject);
+  await waitUntilHealthy(subject);
   const { machines } = subject;
   await Promise.all(machines.map((machine) => machine.kill()));
   const [onAt, sinceMs] = [performance.now(), Date.now()];
@@ -79,17 +81,21 @@ export async function cyclePower(subject: Subject): Promise<number> {
   return performance.now() - onAt;
 }
 
-/** Asks each server, since one that has just begun is Ready by the word of those that noticed nothing. */
-async function allWell(subject: Subject): Promise<void> {
+/** Queries every server, because the others still report a just-restarted server as Ready if they missed its outage. */
+async function waitUntilHealthy(subject: Subject): Promise<void> {
   await waitFor(
     async () => {
       const servers = await subject.servers();
-      const isWell = async (server: ServerApi): Promise<boolean> =>
+      const isHealthy = async (server: ServerApi): Promise<boolean> =>
         (await votersOf(server)).size === servers.length &&
         (await readyNodes(server, 0)).length === subject.machines.length;
-      return servers.length % 2 === 1 && (await Promise.all(servers.map(isWell))).every(Boolean);
+      return servers.length % 2 === 1 && (await Promise.all(servers.map(isHealthy))).every(Boolean);
     },
-    { what: "a vote and a well API of each server, and all nodes Ready", timeoutMs: WELL_MS, everyMs: 1000 },
+    {
+      what: "every server to be a voter with a healthy API, and all nodes Ready",
+      timeoutMs: RECOVERY_TIMEOUT_MS,
+      everyMs: 1000,
+    },
   );
 }
 
@@ -100,25 +106,25 @@ async function allReady(subject: Subject, sinceMs: number): Promise<void> {
         if ((await readyNodes(server, sinceMs)).length === subject.machines.length) return true;
       return false;
     },
-    { what: "all nodes Ready", timeoutMs: WELL_MS, everyMs: 250 },
+    { what: "all nodes Ready", timeoutMs: RECOVERY_TIMEOUT_MS, everyMs: 250 },
   );
 }
 
 interface Victim {
   readonly machine: Machine;
   readonly node: string;
-  /** As it calls itself in the Lease. */
+  /** Its holderIdentity in the Lease. */
   readonly holder: string;
 }
 
-/** Who leads the controllers, having been made etcd's leader as well. */
+/** Finds the server that leads the controllers, and transfers etcd's leadership to it. */
 async function leaderOf(
   subject: Subject,
 ): Promise<{ readonly victim: Victim; readonly others: readonly ServerApi[] }> {
   const servers = await subject.servers();
   const holder = await holderOf(servers[0] ?? fail("no server"), CONTROLLERS.namespace, CONTROLLERS.lease);
-  if (holder === undefined) return fail("nobody leads the controllers");
-  // Kubernetes' own leaders call themselves NODE_UUID (k8s.io/kubernetes, cmd/kube-controller-manager).
+  if (holder === undefined) return fail("the controllers have no leader");
+  // Kubernetes' controllers use NODE_UUID as their identity (k8s.io/kubernetes, cmd/kube-controller-manager).
   const node = holder.slice(0, holder.lastIndexOf("_"));
   for (const { machine } of servers) {
     if ((await machine.run(["hostname"])).trim() !== node) continue;
@@ -131,7 +137,7 @@ async function leaderOf(
   return fail(`no server is ${node}`);
 }
 
-/** The operator's Lease, if the leader is a pod of the node that is to be lost. */
+/** Returns the operator's Lease if its leader is a pod on `node`. */
 async function operatorAt({ operator }: Subject, api: ServerApi, node: string) {
   if (operator === undefined) return undefined;
   const holder = await holderOf(api, operator.namespace, operator.lease);

@@ -11,7 +11,7 @@ interface NodeObject {
   };
 }
 
-/** Names of the nodes whose kubelet has said since `sinceMs` (of the Unix epoch) that it is ready. */
+/** Lists the nodes whose kubelet has reported Ready since `sinceMs` (Unix time). */
 export async function readyNodes(api: ServerApi, sinceMs: number): Promise<readonly string[]> {
   const list = await api.get<{ readonly items: readonly NodeObject[] }>("/api/v1/nodes");
   return (list?.items ?? []).filter((node) => isReady(node, sinceMs)).map(({ metadata }) => metadata.name);
@@ -19,11 +19,11 @@ export async function readyNodes(api: ServerApi, sinceMs: number): Promise<reado
 
 function isReady({ status }: NodeObject, sinceMs: number): boolean {
   const ready = status.conditions?.find(({ type }) => type === "Ready");
-  // It is told to the second.
+  // The timestamp has a resolution of one second.
   return ready?.status === "True" && Date.parse(ready.lastHeartbeatTime) >= sinceMs - 1000;
 }
 
-/** Who holds a Lease: "HOST_UUID" of Kubernetes' own controllers, a pod's name of ours. */
+/** Returns a Lease's holder: "HOST_UUID" for Kubernetes' controllers, or the pod name for a Cluster-OS operator. */
 export async function holderOf(api: ServerApi, namespace: string, name: string): Promise<string | undefined> {
   const path = `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases/${name}`;
   return (await api.get<{ readonly spec: { readonly holderIdentity?: string } }>(path))?.spec.holderIdentity;
@@ -37,14 +37,14 @@ interface Members {
   }[];
 }
 
-/** Members of etcd that have a vote, by the name of their node; none where etcd does not answer. */
+/** Returns the IDs of etcd's voters by node name. The map is empty if etcd does not respond. */
 export async function votersOf(api: ServerApi): Promise<ReadonlyMap<string, string>> {
   const found = await api.etcd<Members>("cluster/member/list");
   const voters = (found?.members ?? []).filter(({ isLearner }) => isLearner !== true);
   return new Map(voters.map(({ name, ID }) => [name, ID]));
 }
 
-/** Makes the member of `node` etcd's leader; nothing, where it is. Only the leader itself takes that call. */
+/** Transfers etcd's leadership to the member on `node`, unless it already leads. Only the current leader accepts this call. */
 export async function lead(apis: readonly ServerApi[], node: string): Promise<void> {
   for (const api of apis) {
     const targetID = (await votersOf(api)).get(node);

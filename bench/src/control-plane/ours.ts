@@ -6,19 +6,19 @@ import { parseSteps } from "../steps.ts";
 import type { Subject } from "./losses.ts";
 import { ServerApi } from "./server-api.ts";
 
-/** By the balancer of each machine, as kubelets and administrators reach the API. */
+/** Each node's local load balancer, through which kubelets and administrators reach the API. */
 const ENDPOINT = "https://kubernetes.cluster-os.internal:7443";
 const ADMIN = "/etc/kubernetes/admin.conf";
 
-/** Boots `nodes` machines that become a cluster by themselves; `upS`: seconds from their power to the last one's Ready. */
+/** Boots a Cluster-OS cluster of `nodes` machines. `upS` is the seconds from power-on until the last node is Ready. */
 export async function oursUp(
   name: string,
   nodes: number,
   graceS: number,
 ): Promise<{ readonly subject: Subject; readonly upS: number }> {
   const root = join(import.meta.dirname, "../../..");
-  const words = ["up", "--features", "none", "--nodes", String(nodes), "--failed-server-grace", `${graceS}s`];
-  const { stdout } = await execa("cluster-os", words, {
+  const args = ["up", "--features", "none", "--nodes", String(nodes), "--failed-server-grace", `${graceS}s`];
+  const { stdout } = await execa("cluster-os", args, {
     cwd: root,
     env: { CLUSTER_OS_LAB: name },
     preferLocal: true,
@@ -30,12 +30,12 @@ export async function oursUp(
   const subject: Subject = {
     name: "Cluster-OS",
     machines,
-    // What makes a machine a server is on its disk: a machine that was replaced has set it aside.
+    // Only servers have admin.conf. A server that was replaced has archived it.
     servers: async () => {
       const found = await Promise.all(
         machines.map(async (machine) => {
-          const ended = await machine.exec(["test", "-e", ADMIN]).catch(() => undefined);
-          return ended?.exitCode === 0 ? [new ServerApi(machine, ENDPOINT)] : [];
+          const result = await machine.exec(["test", "-e", ADMIN]).catch(() => undefined);
+          return result?.exitCode === 0 ? [new ServerApi(machine, ENDPOINT)] : [];
         }),
       );
       return found.flat();
@@ -46,9 +46,9 @@ export async function oursUp(
   return { subject, upS: formationS(stdout) };
 }
 
-/** From the first machine's start to the last one's Ready, as `up` printed them. */
-export function formationS(printed: string): number {
-  const steps = parseSteps(printed);
+/** Returns the seconds from the first machine's start until the last node is Ready, from the output of `up`. */
+export function formationS(output: string): number {
+  const steps = parseSteps(output);
   const at = (pattern: RegExp): readonly number[] =>
     steps.filter(({ what }) => pattern.test(what)).map(({ seconds }) => seconds);
   return Math.max(...at(/^n-\S+ is Ready$/)) - Math.min(...at(/^started m\d+$/));

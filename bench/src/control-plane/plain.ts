@@ -10,13 +10,13 @@ const PACKAGE = "cluster-os-kubernetes_";
 const READY_MS = 5 * 60_000;
 const CONTAINERD = "/var/lib/cluster-os/kubernetes/containerd.toml";
 
-/** As many serve as in a cluster of ours that is as large. */
+/** The number of servers that Cluster-OS would choose for a cluster of this size. */
 const SERVERS = 3;
 
 /**
- * A cluster by kubeadm alone: the same programs, images and machines, upstream's defaults, and somebody who types `init`, then each
- * `join`, the moment the one before is done. The endpoint is the first server, for want of a balancer. Control groups are as this
- * host has them, and no image is pulled: the rest is what kubeadm does if nobody says otherwise.
+ * Creates a cluster with plain kubeadm, from the same binaries, images and machines. It runs `init` and then each `join` in
+ * sequence, without pauses. The endpoint is the first server, because there is no load balancer. The cgroup settings match the
+ * host, and no image is pulled. Everything else uses kubeadm's defaults.
  */
 export async function plainUp(
   name: string,
@@ -24,7 +24,7 @@ export async function plainUp(
 ): Promise<{ readonly subject: Subject; readonly upS: number }> {
   const lab = new Lab({ name });
   const artifacts = await findArtifacts(join(import.meta.dirname, "../../.."), process.env);
-  if (artifacts.driver !== "nspawn") throw new Error("plain machines are this host's");
+  if (artifacts.driver !== "nspawn") throw new Error("the kubeadm benchmark needs nspawn machines");
   const debs = artifacts.debs.filter((path) => path.includes(PACKAGE));
   let startedAt: number | undefined;
   const machines = await lab.up({
@@ -57,41 +57,41 @@ export async function plainUp(
 }
 
 async function running(servers: readonly ServerApi[]): Promise<readonly ServerApi[]> {
-  const lives = await Promise.all(servers.map(({ machine }) => machine.status()));
-  return servers.filter((_, index) => lives[index]?.isRunning === true);
+  const statuses = await Promise.all(servers.map(({ machine }) => machine.status()));
+  return servers.filter((_, index) => statuses[index]?.isRunning === true);
 }
 
-/** What an administrator does to a machine before kubeadm: a name, an address, a container runtime and its network. */
+/** Sets up kubeadm's prerequisites on a machine: hostname, address, container runtime and CNI. */
 async function prepare(machine: Machine, machines: readonly Machine[]): Promise<void> {
   const hosts = machines.map((one) => `${addressOf(one)} ${nameOf(one)}\n`).join("");
   await write(machine, "/etc/hosts", `127.0.0.1 localhost\n${hosts}`);
   await write(machine, "/etc/systemd/system/address.service", addressUnit(machine));
-  await write(machine, CONTAINERD, containerdConfig(await hasControlGroups2(machine)));
+  await write(machine, CONTAINERD, containerdConfig(await hasCgroupV2(machine)));
   await write(machine, "/etc/cni/net.d/10-bridge.conflist", cniConfig(machine));
   await write(machine, "/etc/systemd/system/kubelet.service.d/20-plain.conf", KUBELET);
   await machine.run(["systemctl", "daemon-reload"]);
   await machine.run(["systemctl", "enable", "--now", "address", "containerd", "cluster-os-images"]);
-  // Our package leaves its start to bootstrap; upstream's begins with the machine.
+  // The Cluster-OS package leaves starting the kubelet to bootstrap. The upstream package starts it at boot.
   await machine.run(["systemctl", "add-wants", "multi-user.target", "kubelet"]);
 }
 
-/** Makes the first server; gives the command that kubeadm prints for those that are to join. */
+/** Initializes the first server, and returns kubeadm's join command. */
 async function init(machine: Machine, key: string): Promise<string> {
   const version = (await machine.run(["cat", "/usr/lib/cluster-os/kubernetes/version"])).trim();
-  const configuration = initConfiguration(machine, key, version, await hasControlGroups2(machine));
+  const configuration = initConfiguration(machine, key, version, await hasCgroupV2(machine));
   await write(machine, "/root/init.yaml", configuration, "600");
   await machine.run(["kubeadm", "init", "--config=/root/init.yaml", "--upload-certs"]);
-  const words = [
+  const args = [
     "kubeadm",
     "token",
     "create",
     "--print-join-command",
     "--kubeconfig=/etc/kubernetes/admin.conf",
   ];
-  return machine.run(words);
+  return machine.run(args);
 }
 
-/** As a server with the key, else as a worker. */
+/** Joins as a server if there is a certificate key, otherwise as a worker. */
 async function joinCluster(machine: Machine, command: string, key: string | undefined): Promise<void> {
   const token = /--token (\S+)/.exec(command)?.[1] ?? fail();
   const hash = /--discovery-token-ca-cert-hash (\S+)/.exec(command)?.[1] ?? fail();
@@ -176,7 +176,7 @@ ExecStart=
 ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELET_KUBEADM_ARGS
 `;
 
-/** A machine of the lab has neither a name nor an address of its own, and after a power cut it has none again. */
+/** Renders a unit that sets the hostname and address at every boot, because a lab machine has neither. */
 function addressUnit(machine: Machine): string {
   return `[Service]
 Type=oneshot
@@ -213,12 +213,12 @@ function cniConfig({ number }: Machine): string {
   return JSON.stringify({ cniVersion: "1.0.0", name: "plain", plugins });
 }
 
-async function hasControlGroups2(machine: Machine): Promise<boolean> {
+async function hasCgroupV2(machine: Machine): Promise<boolean> {
   const type = await machine.run(["stat", "--file-system", "--format=%T", "/sys/fs/cgroup"]);
   return type.trim() === "cgroup2fs";
 }
 
-/** The file is there with its mode before it has its content. */
+/** Writes a file, setting its mode before its content. */
 async function write(machine: Machine, path: string, text: string, mode = "644"): Promise<void> {
   await machine.run(["install", "-D", "-m", mode, "/dev/null", path]);
   await machine.run(["dd", "status=none", `of=${path}`], { stdin: Buffer.from(text) });
@@ -233,5 +233,5 @@ function addressOf({ number }: Pick<Machine, "number">): string {
 }
 
 function fail(): never {
-  throw new Error("kubeadm said something else than it used to");
+  throw new Error("unexpected output from kubeadm");
 }

@@ -1,36 +1,36 @@
 import { percentile } from "../latencies.ts";
 import type { Loss } from "./losses.ts";
 
-/** What was measured of a subject. */
+/** The results for one kind of cluster. */
 export interface Measured {
   readonly subject: string;
-  /** Seconds from power to all Ready, of `servers` servers. */
+  /** Seconds from power-on until all nodes of a new cluster are Ready. */
   readonly upS: readonly number[];
   readonly losses: readonly Loss[];
-  /** Milliseconds from power to all Ready, of a cluster that had formed. */
+  /** Milliseconds from power-on until all nodes of an existing cluster are Ready. */
   readonly cyclesMs: readonly number[];
 }
 
-/** A row for each thing that was measured: what, of whom, how often, median and longest in seconds. */
+/** Returns one row per metric and cluster: the number of runs, and the median and maximum in seconds. */
 export function controlPlaneRows(
   measured: readonly Measured[],
   sizes: { readonly servers: number; readonly cycled: number; readonly graceS: number },
 ): readonly (readonly string[])[] {
-  const things: readonly (readonly [string, (of: Measured) => readonly (number | undefined)[]])[] = [
-    [`from power to ${sizes.servers} servers Ready`, ({ upS }) => upS.map((s) => s * 1000)],
-    ["a server lost: no write acknowledged for", ({ losses }) => losses.map(({ silentMs }) => silentMs)],
+  const metrics: readonly (readonly [string, (of: Measured) => readonly (number | undefined)[]])[] = [
+    [`power-on to ${sizes.servers} servers Ready`, ({ upS }) => upS.map((s) => s * 1000)],
+    ["server failure: longest gap between writes", ({ losses }) => losses.map(({ silentMs }) => silentMs)],
     [
-      "a server lost: others lead Kubernetes' controllers",
+      "server failure: new kube-controller-manager leader",
       ({ losses }) => losses.map((l) => l.controllersMs),
     ],
-    ["a server lost: another clusternode-operator leads", ({ losses }) => losses.map((l) => l.operatorMs)],
+    ["server failure: new clusternode-operator leader", ({ losses }) => losses.map((l) => l.operatorMs)],
     [
-      `a server lost: as many votes again (grace time of ${sizes.graceS} s included)`,
+      `server failure: etcd voter replaced (includes the grace period of ${sizes.graceS} s)`,
       ({ losses }) => losses.map(({ votersMs }) => votersMs),
     ],
-    [`all ${sizes.cycled} off and on: from power to all Ready`, ({ cyclesMs }) => cyclesMs],
+    [`power cycle of all ${sizes.cycled} nodes: power-on to all Ready`, ({ cyclesMs }) => cyclesMs],
   ];
-  return things.flatMap(([what, of]) =>
+  return metrics.flatMap(([what, of]) =>
     measured.map((one) => {
       const sorted = of(one)
         .filter((ms) => ms !== undefined)

@@ -3,13 +3,13 @@ import type { ServerApi } from "./server-api.ts";
 
 const EVERY_MS = 250;
 const OBJECT = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "bench-writes" } };
-const FOLDER = "/api/v1/namespaces/default/configmaps";
+const COLLECTION_PATH = "/api/v1/namespaces/default/configmaps";
 
-/** A stream of writes from one server's machine, each begun whether the ones before were answered or not. */
+/** Sends writes at a fixed rate from one server, without waiting for earlier responses. */
 export class WriteStream {
   readonly #api: ServerApi;
   readonly #acknowledgedAt: number[] = [];
-  #isEnded = false;
+  #isStopped = false;
   #running: Promise<void> | undefined;
 
   constructor(api: ServerApi) {
@@ -17,30 +17,30 @@ export class WriteStream {
   }
 
   async begin(): Promise<void> {
-    // It may be there from an earlier run.
-    await this.#api.create(FOLDER, OBJECT);
-    if (!(await this.#write(0))) throw new Error("the API takes no write before anything is lost");
+    // The ConfigMap may exist from an earlier run.
+    await this.#api.create(COLLECTION_PATH, OBJECT);
+    if (!(await this.#write(0))) throw new Error("the API rejects writes before any failure was injected");
     this.#running = this.#run();
   }
 
-  /** Longest time between two acknowledged writes since `fromMs` of performance.now(), in milliseconds. */
+  /** Stops writing. Returns the longest gap between acknowledged writes since `fromMs` (performance.now()), in milliseconds. */
   async end(fromMs: number): Promise<number> {
-    this.#isEnded = true;
+    this.#isStopped = true;
     await this.#running;
     return longestGap(this.#acknowledgedAt, fromMs);
   }
 
   async #run(): Promise<void> {
-    const begun: Promise<unknown>[] = [];
-    for (let count = 1; !this.#isEnded; count += 1) {
-      begun.push(this.#write(count));
+    const pending: Promise<unknown>[] = [];
+    for (let count = 1; !this.#isStopped; count += 1) {
+      pending.push(this.#write(count));
       await delay(EVERY_MS);
     }
-    await Promise.all(begun);
+    await Promise.all(pending);
   }
 
   async #write(count: number): Promise<boolean> {
-    const isAcknowledged = await this.#api.patch(`${FOLDER}/${OBJECT.metadata.name}`, {
+    const isAcknowledged = await this.#api.patch(`${COLLECTION_PATH}/${OBJECT.metadata.name}`, {
       data: { count: String(count) },
     });
     if (isAcknowledged) this.#acknowledgedAt.push(performance.now());
@@ -48,7 +48,7 @@ export class WriteStream {
   }
 }
 
-/** The longest of the times between one and the next, the first counted from `from`. NaN of none. */
+/** Returns the longest gap between consecutive times, starting at `from`. Returns NaN if there are none from then on. */
 export function longestGap(at: readonly number[], from: number): number {
   const later = at.filter((one) => one >= from).toSorted((one, other) => one - other);
   return later.reduce(

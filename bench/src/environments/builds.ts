@@ -52,9 +52,9 @@ export async function measureBuild(lab: Lab, text: string): Promise<Build> {
     const builtAt = performance.now();
     const secondsUntil = async (
       what: string,
-      holds: (report: EnvironmentsNodeStatus) => boolean,
+      predicate: (report: EnvironmentsNodeStatus) => boolean,
     ): Promise<number> => {
-      await until(what, async () => (await reports()).every(holds));
+      await until(what, async () => (await reports()).every(predicate));
       return (performance.now() - builtAt) / 1000;
     };
     return {
@@ -102,8 +102,8 @@ export async function rebuild(lab: Lab, { attempt, builder, lock }: Build): Prom
     .digest;
 }
 
-function until<T>(what: string, look: () => Promise<T | undefined | false>): Promise<T> {
-  return waitFor(look, { what, timeoutMs: BUILD_TIMEOUT_MS, everyMs: 100 });
+function until<T>(what: string, check: () => Promise<T | undefined | false>): Promise<T> {
+  return waitFor(check, { what, timeoutMs: BUILD_TIMEOUT_MS, everyMs: 100 });
 }
 
 /** Reads from the host, because a process for each poll would slow the machine down. */

@@ -1,38 +1,38 @@
-/** What one member was heard to say of another. */
+/** A member's report of another member's status. */
 export interface Sighting {
-  /** The other's number, from 1. */
+  /** The other member's number, from 1. */
   readonly subject: number;
   readonly isAlive: boolean;
 }
 
-/** One member of a group that is measured: a process in a network namespace with an address of its own. */
+/** The configuration of one member: a process with its own network namespace and address. */
 export interface Seat {
   /** From 1. */
   readonly number: number;
   /** In 10.0.0.0/16. */
   readonly address: string;
-  /** A folder of its own, empty. */
+  /** An empty directory for this member. */
   readonly folder: string;
-  /** Of each group another one. */
+  /** The random seed, which differs between groups. */
   readonly seed: number;
   /** How many members the group has. */
   readonly size: number;
 }
 
-/** A gossip implementation, as a process that writes what it sees to its standard output, a line each. */
+/** A gossip implementation. Each member is a process that prints one line per membership event to standard output. */
 export interface Contender {
   readonly name: string;
-  /** The command of a member that knows nobody yet. */
+  /** Returns the command that starts a member with no known peers. */
   command(seat: Seat): Promise<readonly string[]>;
-  /** Whether this line says that it can be told to join. */
+  /** Reports whether this line means that the member is ready for a join command. */
   isReady(line: string): boolean;
-  /** What this line says of another member; undefined if nothing. */
+  /** Parses a line of output. Returns undefined if it is not a membership event. */
   read(line: string): Sighting | undefined;
-  /** Tells members, all at once, to join the group of the one at this address. It resolves when they were told. */
+  /** Sends all `members` the command to join through the address `seed`. Resolves when the commands are sent. */
   join(members: readonly Told[], seed: string): Promise<void>;
 }
 
-/** A member that can be told something. */
+/** A running member that accepts commands. */
 export interface Told {
   readonly seat: Seat;
   /** Writes a line to its standard input. */

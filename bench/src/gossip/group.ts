@@ -14,85 +14,94 @@ export interface GroupOptions {
   readonly root: string;
 }
 
-/** What all members of a group use together between two moments, and at the second. */
+/** The combined resource usage of a group's members over an idle interval. */
 export interface Rest {
   readonly seconds: number;
   readonly before: Usage;
   readonly after: Usage;
-  /** Sent over the cables, in bytes. */
+  /** The bytes that the members sent. */
   readonly sent: number;
 }
 
 interface Member extends Told {
   readonly process: ChildProcess;
-  /** Whom it holds alive, itself left out. */
+  /** The other members that it considers alive. */
   readonly alive: Set<number>;
 }
 
-/** Whom serf's gossip has missed waits for its next exchange of everything, which comes once a minute among fifty, and may miss it too. */
-const GIVE_UP_MS = 600_000;
-/** Less than this from each member, in bytes a second, is probes and no news: twice what either contender sends for those. */
+/**
+ * A member that serf's gossip missed waits for the next full state sync (once a minute with 50 members), which can miss it too.
+ */
+const TIMEOUT_MS = 600_000;
+/** Below this rate per member, in bytes per second, only probes are sent. It is twice either implementation's probe traffic. */
 const QUIET_BYTES = 1_000;
 
-/** The namespace of a member, and its cable's outer end. */
+/** Returns the name of a member's namespace, which is also the name of the outer end of its veth pair. */
 export function namespaceOf(number: number): string {
   return `m${number}`;
 }
 
-/** So many members of one kind, each in its namespace, that know nobody at first. Dispose of it to end them. */
+/** A group of members of one implementation, each in its own namespace and initially without peers. Disposal kills them. */
 export class Group implements AsyncDisposable {
-  readonly #contender: Contender;
+  readonly #implementation: Contender;
   readonly #members: Member[] = [];
   readonly #waiting = new Set<() => void>();
 
-  private constructor(contender: Contender) {
-    this.#contender = contender;
+  private constructor(implementation: Contender) {
+    this.#implementation = implementation;
   }
 
-  static async start({ contender, size, seed, root }: GroupOptions): Promise<Group> {
-    const group = new Group(contender);
-    // What cannot be started whole is ended whole.
-    await using parts = new AsyncDisposableStack();
-    parts.use(group);
+  static async start({ contender: implementation, size, seed, root }: GroupOptions): Promise<Group> {
+    const group = new Group(implementation);
+    // If any member fails to start, kill them all.
+    await using cleanup = new AsyncDisposableStack();
+    cleanup.use(group);
     let ready = 0;
     for (let number = 1; number <= size; number += 1) {
-      const folder = join(root, `${contender.name}-${seed}-m${number}`);
-      await mkdir(folder, { recursive: true });
-      await group.#add({ number, address: addressOf(number), folder, seed, size }, () => (ready += 1));
+      const directory = join(root, `${implementation.name}-${seed}-m${number}`);
+      await mkdir(directory, { recursive: true });
+      await group.#add(
+        { number, address: addressOf(number), folder: directory, seed, size },
+        () => (ready += 1),
+      );
     }
-    await group.#until("every member's start", () => ready === size);
-    parts.move();
+    await group.#until("all members to start", () => ready === size);
+    cleanup.move();
     return group;
   }
 
-  /** Lets all join the first. From the word to join until every member holds every other alive, in milliseconds. */
+  /** Joins all members to the first. Returns the milliseconds until every member considers every other alive. */
   async join(): Promise<number> {
     const startedAt = performance.now();
-    await this.#contender.join(this.#members.slice(1), this.#members[0]?.seat.address ?? "");
-    const whole = this.#members.length - 1;
-    await this.#until("all to agree", () => this.#members.every(({ alive }) => alive.size === whole));
+    await this.#implementation.join(this.#members.slice(1), this.#members[0]?.seat.address ?? "");
+    const peerCount = this.#members.length - 1;
+    await this.#until("all members to converge", () =>
+      this.#members.every(({ alive }) => alive.size === peerCount),
+    );
     return performance.now() - startedAt;
   }
 
-  /** Until the news of the join has been told to its end: what is measured next is not to have a share of that. */
+  /** Waits until gossip about the joins has died down, so that it does not affect the next measurement. */
   async settle(): Promise<void> {
     const isQuiet = async (): Promise<boolean> => {
       const { sent, seconds } = await this.rest(2);
       return sent / seconds / this.#members.length < QUIET_BYTES;
     };
-    await waitFor(isQuiet, { what: `${this.#contender.name} to come to rest`, timeoutMs: GIVE_UP_MS });
+    await waitFor(isQuiet, { what: `${this.#implementation.name} to become idle`, timeoutMs: TIMEOUT_MS });
   }
 
-  /** Kills one (SIGKILL). From there until no other holds it alive, in milliseconds. */
+  /** Kills a member with SIGKILL. Returns the milliseconds until no other member considers it alive. */
   async kill(number: number): Promise<number> {
     const killedAt = performance.now();
     this.#find(number).process.kill("SIGKILL");
-    const others = this.#members.filter(({ seat }) => seat.number !== number);
-    await this.#until("its death to be known", () => others.every(({ alive }) => !alive.has(number)));
+    const others = this.#members.filter(({ seat: config }) => config.number !== number);
+    await this.#until("all members to detect the failure", () =>
+      others.every(({ alive }) => !alive.has(number)),
+    );
     return performance.now() - killedAt;
   }
 
-  /** Looks at what they use while nothing happens. */
+  /** Measures the members' resource usage over an idle interval. */
   async rest(seconds: number): Promise<Rest> {
     const [before, sentBefore] = [await this.#usage(), await this.#sent()];
     await delay(seconds * 1_000);
@@ -105,52 +114,58 @@ export class Group implements AsyncDisposable {
       .filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
     await Promise.all(
       running.map(async (process) => {
-        const ended = once(process, "exit");
+        const exited = once(process, "exit");
         process.kill("SIGKILL");
-        await ended;
+        await exited;
       }),
     );
   }
 
-  async #add(seat: Seat, onReady: () => void): Promise<void> {
-    const command = await this.#contender.command(seat);
-    // No shell and no `ip` stays between: the process is the member, and its usage the member's.
-    const child = spawn("ip", ["netns", "exec", namespaceOf(seat.number), ...command], {
+  async #add(config: Seat, onReady: () => void): Promise<void> {
+    const command = await this.#implementation.command(config);
+    // `ip netns exec` execs the command, so this PID is the member's own and its usage can be read directly.
+    const child = spawn("ip", ["netns", "exec", namespaceOf(config.number), ...command], {
       stdio: ["pipe", "pipe", "inherit"],
     });
     const alive = new Set<number>();
-    this.#members.push({ seat, process: child, alive, tell: (line) => child.stdin.write(`${line}\n`) });
+    this.#members.push({
+      seat: config,
+      process: child,
+      alive,
+      tell: (line) => child.stdin.write(`${line}\n`),
+    });
     createInterface(child.stdout).on("line", (line) => {
-      if (this.#contender.isReady(line)) onReady();
-      const sighting = this.#contender.read(line);
-      if (sighting && sighting.subject !== seat.number) {
+      if (this.#implementation.isReady(line)) onReady();
+      const sighting = this.#implementation.read(line);
+      if (sighting && sighting.subject !== config.number) {
         if (sighting.isAlive) alive.add(sighting.subject);
         else alive.delete(sighting.subject);
       }
-      for (const look of this.#waiting) look();
+      for (const check of this.#waiting) check();
     });
   }
 
-  /** At the very line that makes it so. */
-  async #until(what: string, isSo: () => boolean): Promise<void> {
-    if (isSo()) return;
+  /** Resolves as soon as a line of output makes `condition` true. */
+  async #until(what: string, condition: () => boolean): Promise<void> {
+    if (condition()) return;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const look = (): void => {
-      if (isSo()) resolve();
+    const check = (): void => {
+      if (condition()) resolve();
     };
-    const giveUp = (): void => reject(new Error(`${this.#contender.name}: waited in vain for ${what}`));
-    const timer = setTimeout(giveUp, GIVE_UP_MS);
-    this.#waiting.add(look);
+    const onTimeout = (): void =>
+      reject(new Error(`${this.#implementation.name}: timed out waiting for ${what}`));
+    const timer = setTimeout(onTimeout, TIMEOUT_MS);
+    this.#waiting.add(check);
     try {
       await promise;
     } finally {
       clearTimeout(timer);
-      this.#waiting.delete(look);
+      this.#waiting.delete(check);
     }
   }
 
   #find(number: number): Member {
-    const member = this.#members.find(({ seat }) => seat.number === number);
+    const member = this.#members.find(({ seat: config }) => config.number === number);
     if (!member) throw new RangeError(`there is no member ${number}`);
     return member;
   }
@@ -165,9 +180,9 @@ export class Group implements AsyncDisposable {
     return all.reduce(addUsage, NO_USAGE);
   }
 
-  /** The bridge's end of a cable receives what the member sends (proc_pid_net_dev(5)). */
+  /** Sums the bytes sent by members, which are those received at the bridge's end of each veth pair (proc_pid_net_dev(5)). */
   async #sent(): Promise<number> {
-    // Not from /sys, which shows the network that it was mounted in.
+    // /sys would show the network namespace that it was mounted in.
     const lines = (await readFile("/proc/self/net/dev", "utf8")).split("\n");
     const received = new Map(
       lines.map((line) => {
@@ -175,6 +190,9 @@ export class Group implements AsyncDisposable {
         return [name, Number(bytes)] as const;
       }),
     );
-    return this.#members.reduce((sum, { seat }) => sum + (received.get(namespaceOf(seat.number)) ?? NaN), 0);
+    return this.#members.reduce(
+      (sum, { seat: config }) => sum + (received.get(namespaceOf(config.number)) ?? NaN),
+      0,
+    );
   }
 }

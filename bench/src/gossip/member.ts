@@ -1,6 +1,6 @@
 /**
- * One member: membership as it ships on real sockets, and nothing else of bootstrap. Says `ready`, then `alive N` or `failed N`
- * of the others; each line that it is told is an address to join.
+ * Runs one member: the production membership protocol on real sockets, without the rest of bootstrap. Prints `ready`, then
+ * `alive N` or `failed N` for other members. Each line on standard input is an address to join.
  *
  *     node member.ts NUMBER SEED SIZE PORT
  */
@@ -29,7 +29,7 @@ const network = await openNetwork({
   isWanted: (name) => name === "eth0",
   onDatagram: (from, bytes, byStream) => step({ kind: "datagram", from, bytes, byStream }),
 });
-// As bootstrap does while it looks for others.
+// Warm up the protocol code, as bootstrap does during discovery.
 for (const _message of rehearse(seededRng(seed)));
 self.start(systemClock.now());
 step({ kind: "wake" });
@@ -47,7 +47,7 @@ function step(input: MembershipInput): void {
   timer = setTimeout(() => step({ kind: "wake" }), Math.max(0, self.wakeAt - systemClock.now()));
 }
 
-/** Who is suspect is alive still. */
+/** Formats a membership event. A suspect member still counts as alive. */
 function lineOf({ nodeId, status }: Member): string {
   const subject = numbers.get(nodeId);
   if (status === "suspect" || subject === undefined) return "";

@@ -8,23 +8,23 @@ const UNIT = join(import.meta.dirname, "../../../infra/systemd/cluster-os-bootst
 const PORT = 8686;
 
 /**
- * Bundles a member into `folder` as bootstrap is, and gives the command that runs it with bootstrap's options of V8. From its sources
- * each member would carry a TypeScript compiler.
+ * Bundles the member program into `directory` the way bootstrap is bundled, and returns the command that runs it with bootstrap's
+ * V8 options. Run from source, each member would also load a TypeScript compiler.
  */
-export async function buildMember(folder: string): Promise<readonly string[]> {
-  await bundleEntries([{ in: PROGRAM, out: "member" }], folder);
-  await writeFile(join(folder, "package.json"), JSON.stringify({ type: "module" }));
+export async function buildMember(directory: string): Promise<readonly string[]> {
+  await bundleEntries([{ in: PROGRAM, out: "member" }], directory);
+  await writeFile(join(directory, "package.json"), JSON.stringify({ type: "module" }));
   const start = /^ExecStart=.*/m.exec(await readFile(UNIT, "utf8"))?.[0] ?? "";
   const options = start.split(" ").filter((word) => word.startsWith("--"));
-  return [process.execPath, ...options, join(folder, "member.js")];
+  return [process.execPath, ...options, join(directory, "member.js")];
 }
 
-/** The membership that ships, with the sockets that ship, in a process of its own; `program` is of {@link buildMember}. */
+/** The production membership protocol and sockets, one process per member. `program` comes from {@link buildMember}. */
 export const ours = (program: readonly string[]): Contender => ({
   name: "cluster-os",
   command({ number, seed, size }: Seat): Promise<readonly string[]> {
-    const words = [number, seed, size, PORT].map(String);
-    return Promise.resolve([...program, ...words]);
+    const args = [number, seed, size, PORT].map(String);
+    return Promise.resolve([...program, ...args]);
   },
   isReady: (line) => line === "ready",
   read(line) {

@@ -1,6 +1,6 @@
 import type { Rest } from "./group.ts";
 
-/** What was measured of one contender in groups of one size. */
+/** The results of one implementation at one group size. */
 export interface Score {
   readonly name: string;
   readonly size: number;
@@ -13,16 +13,16 @@ export interface Score {
 export const TIME_HEADERS = [
   "members (1)",
   "",
-  "all agree: median (s)",
+  "convergence: median (s)",
   "longest (s)",
-  "a death is known to all: median (s)",
+  "failure detected by all: median (s)",
   "longest (s)",
 ];
 
 export const COST_HEADERS = ["members (1)", "", "sent (B/s)", "CPU (% of a core)", "PSS (MiB)", "RSS (MiB)"];
 
-export function timeRows(scores: readonly Score[]): readonly (readonly string[])[] {
-  return scores.map(({ name, size, agreeMs, deathKnownMs }) => [
+export function timeRows(results: readonly Score[]): readonly (readonly string[])[] {
+  return results.map(({ name, size, agreeMs, deathKnownMs }) => [
     String(size),
     name,
     ...[agreeMs, deathKnownMs].flatMap((all) =>
@@ -31,9 +31,9 @@ export function timeRows(scores: readonly Score[]): readonly (readonly string[])
   ]);
 }
 
-/** At rest, of each member. */
-export function costRows(scores: readonly Score[]): readonly (readonly string[])[] {
-  return scores.map(({ name, size, rest: { seconds, before, after, sent } }) => [
+/** Returns the idle cost per member. */
+export function costRows(results: readonly Score[]): readonly (readonly string[])[] {
+  return results.map(({ name, size, rest: { seconds, before, after, sent } }) => [
     String(size),
     name,
     (sent / size / seconds).toFixed(0),

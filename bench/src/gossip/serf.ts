@@ -6,10 +6,10 @@ import { encode } from "@msgpack/msgpack";
 import type { Contender, Seat, Told } from "./contender.ts";
 
 const RPC_PORT = 7373;
-/** Ours has one always. */
+/** Cluster-OS always encrypts gossip, so serf does too. */
 const KEY = Buffer.alloc(32, 7).toString("base64");
 
-/** HashiCorp's serf with its defaults for a LAN, and a key, told to join by its RPC (agent/ipc.go: MessagePack, no frames). */
+/** HashiCorp's serf with its LAN defaults and encryption. Joins use its RPC (agent/ipc.go: unframed MessagePack). */
 export class Serf implements Contender {
   readonly name = "serf 0.10.1";
   readonly #program: string;
@@ -18,8 +18,8 @@ export class Serf implements Contender {
     this.#program = program;
   }
 
-  async command({ number, address, folder }: Seat): Promise<readonly string[]> {
-    const file = join(folder, "serf.json");
+  async command({ number, address, folder: directory }: Seat): Promise<readonly string[]> {
+    const file = join(directory, "serf.json");
     const config = {
       node_name: `m${number}`,
       bind: address,
@@ -42,20 +42,20 @@ export class Serf implements Contender {
   }
 
   async join(members: readonly Told[], seed: string): Promise<void> {
-    const calls = await Promise.all(members.map(({ seat }) => openCall(seat.address)));
-    for (const call of calls) {
-      call.write(encode({ Command: "join", Seq: 1 }));
-      call.write(encode({ Existing: [seed], Replay: false }));
+    const connections = await Promise.all(members.map(({ seat }) => openRpc(seat.address)));
+    for (const connection of connections) {
+      connection.write(encode({ Command: "join", Seq: 1 }));
+      connection.write(encode({ Existing: [seed], Replay: false }));
     }
-    // Closed by the end of the agent: to hang up before its answer might take the call back.
+    // The connections stay open until the agent exits. Closing one before the response might cancel the request.
   }
 }
 
-async function openCall(address: string): Promise<Socket> {
-  const call = connect(RPC_PORT, address);
-  await once(call, "connect");
-  call.resume().on("error", () => {});
-  call.write(encode({ Command: "handshake", Seq: 0 }));
-  call.write(encode({ Version: 1 }));
-  return call;
+async function openRpc(address: string): Promise<Socket> {
+  const connection = connect(RPC_PORT, address);
+  await once(connection, "connect");
+  connection.resume().on("error", () => {});
+  connection.write(encode({ Command: "handshake", Seq: 0 }));
+  connection.write(encode({ Version: 1 }));
+  return connection;
 }

@@ -29,12 +29,12 @@ export async function logIn(lab: Lab, machine: Machine): Promise<HubUser> {
   const laptop = lab.laptop();
   const caFile = `${(await laptop.run(["pwd"])).trim()}/ca.crt`;
   const curl = ["curl", "--silent", "--fail", "--max-time", "10"];
-  const answers = async (): Promise<boolean> => {
+  const isReachable = async (): Promise<boolean> => {
     await laptop.run([...curl, "--output", caFile, `http://${address}/ca.crt`]);
     await laptop.run([...curl, "--cacert", caFile, `https://${address}/hub/health`]);
     return true;
   };
-  await waitFor(answers, { what: "the hub", timeoutMs: 600_000, everyMs: 2000 });
+  await waitFor(isReachable, { what: "the hub", timeoutMs: 600_000, everyMs: 2000 });
 
   const name = `bench${randomBytes(3).toString("hex")}`;
   const added = await clusterOs(lab, ["user", "add", name, "-o", "json"]);

@@ -1,11 +1,11 @@
 import { plainSwimConfig, type MembershipConfig } from "@cluster-os/membership";
 import type { Conditions } from "@cluster-os/simulator";
 
-/** What the network does, and how some machines stall. */
+/** The network conditions and process stalls of a simulation run. */
 export interface Weather {
   readonly name: string;
   readonly conditions: Conditions;
-  /** One in four stalls for 20 s again and again, and is awake for so long between, in milliseconds on average; default: none does. */
+  /** If set, one member in four stalls repeatedly for 20 s. This is the mean time between its stalls, in milliseconds. */
   readonly awakeMs?: number;
 }
 
@@ -16,14 +16,14 @@ export const WEATHERS: readonly Weather[] = [
   { name: "5 % loss", conditions: lossy(0.05) },
   { name: "20 % loss", conditions: lossy(0.2) },
   { name: "stalls of 20 s, 40 s between", conditions: lossy(0), awakeMs: 40_000 },
-  // Awake just long enough to accuse somebody, and not to hear the answer: what Lifeguard was made for (Dadgar et al. 2018,
-  // section 5, whose machines are awake for as little as a millisecond).
+  // Members run just long enough to suspect a peer, but not to receive its reply. Lifeguard was designed for this case (Dadgar et
+  // al. 2018, section 5, where members run for as little as a millisecond).
   { name: "0.1 s between, 5 % loss", conditions: lossy(0.05), awakeMs: 100 },
   { name: "0.004 s between", conditions: lossy(0), awakeMs: 4 },
   { name: "0.004 s between, 5 % loss", conditions: lossy(0.05), awakeMs: 4 },
 ];
 
-/** How members judge each other. */
+/** A variant of the failure detector. */
 export interface Manner {
   readonly name: string;
   readonly config: Partial<MembershipConfig>;
@@ -32,5 +32,5 @@ export interface Manner {
 export const MANNERS: readonly [Manner, Manner, Manner] = [
   { name: "plain SWIM", config: plainSwimConfig },
   { name: "with Lifeguard", config: { stallMs: Infinity } },
-  { name: "and own stalls noticed", config: {} },
+  { name: "and local stall detection", config: {} },
 ];

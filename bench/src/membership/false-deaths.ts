@@ -4,57 +4,57 @@ import type { Manner, Weather } from "./cells.ts";
 export interface FalseDeathRequest {
   readonly seed: number;
   readonly members: number;
-  /** Simulated seconds of each member, all together. */
+  /** The simulated seconds, summed over all members. */
   readonly nodeSeconds: number;
   readonly weather: Weather;
   readonly manner: Manner;
 }
 
 export interface FalseDeaths {
-  /** Lives of a member that was there all the time, and that somebody held failed. */
+  /** The incarnations of healthy members that at least one member declared failed. */
   readonly deaths: number;
-  /** How often anybody held such a member failed. */
+  /** The total number of such declarations, by all members. */
   readonly verdicts: number;
   readonly steps: number;
 }
 
-/** Until all know each other; nothing is counted before. */
+/** The time allowed for convergence. Nothing is counted before it ends. */
 const WARM_UP_MS = 30_000;
-/** One in so many members stalls now and then; only the others' deaths are false. */
+/** One in this many members stalls. Only failures declared for the other members are false positives. */
 const STALLING = 4;
 const STALL_MS = 20_000;
 
-/** Counts how often members that are there are held failed. */
+/** Counts how often healthy members are declared failed. */
 export function countFalseDeaths(request: FalseDeathRequest): FalseDeaths {
-  const { seed, members, nodeSeconds, weather, manner } = request;
-  const { awakeMs } = weather;
+  const { seed, members, nodeSeconds, weather: scenario, manner: variant } = request;
+  const { awakeMs } = scenario;
   const dead = new Set<string>();
-  let verdicts = 0;
+  let reports = 0;
   const isSteady = ({ number }: SimulatedMember): boolean => awakeMs === undefined || number % STALLING !== 0;
   const world = new GossipWorld({
     seed,
     members,
-    conditions: weather.conditions,
-    config: manner.config,
+    conditions: scenario.conditions,
+    config: variant.config,
     startWithinMs: 1_000,
     onChange: (_, { nodeId, status, incarnation }, now) => {
       const subject = world.find(nodeId);
       if (status !== "failed" || now < WARM_UP_MS || !subject || !isSteady(subject)) return;
       dead.add(`${nodeId} ${incarnation}`);
-      verdicts += 1;
+      reports += 1;
     },
   });
   world.run(WARM_UP_MS);
   if (awakeMs !== undefined)
-    for (const member of world.members) if (!isSteady(member)) stallAgainAndAgain(world, member, awakeMs);
+    for (const member of world.members) if (!isSteady(member)) stallRepeatedly(world, member, awakeMs);
   world.run(WARM_UP_MS + (nodeSeconds / members) * 1_000);
-  return { deaths: dead.size, verdicts, steps: world.steps };
+  return { deaths: dead.size, verdicts: reports, steps: world.steps };
 }
 
-function stallAgainAndAgain(world: GossipWorld, member: SimulatedMember, awakeMs: number): void {
+function stallRepeatedly(world: GossipWorld, member: SimulatedMember, awakeMs: number): void {
   const pauseMs = 2 * awakeMs * world.rng.fraction();
   world.timeline.after(pauseMs, () => {
     world.freeze(member, STALL_MS);
-    world.timeline.after(STALL_MS, () => stallAgainAndAgain(world, member, awakeMs));
+    world.timeline.after(STALL_MS, () => stallRepeatedly(world, member, awakeMs));
   });
 }

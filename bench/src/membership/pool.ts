@@ -1,17 +1,20 @@
 import { Worker } from "node:worker_threads";
 
-/** Messages are short-lived: with room for many of them they are cleared away seldom. */
-const ROOM = { maxYoungGenerationSizeMb: 128 };
+/** Simulated messages are short-lived, so a large young generation makes garbage collections rare. */
+const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 128 };
 
-/** Threads that take tasks in turn. */
+/** A pool of worker threads. Tasks queue until a worker is free. */
 export class Pool {
   readonly #idle: Worker[];
   readonly #workers: readonly Worker[];
   readonly #waiting: ((worker: Worker) => void)[] = [];
 
-  /** `program` answers each message, a task, with one. */
+  /** `program` must reply to each task message with one result message. */
   constructor(program: URL, jobs: number) {
-    this.#workers = Array.from({ length: jobs }, () => new Worker(program, { resourceLimits: ROOM }));
+    this.#workers = Array.from(
+      { length: jobs },
+      () => new Worker(program, { resourceLimits: RESOURCE_LIMITS }),
+    );
     this.#idle = [...this.#workers];
   }
 

@@ -2,23 +2,26 @@ import type { Weather } from "./cells.ts";
 import type { FalseDeaths } from "./false-deaths.ts";
 import type { Times } from "./times.ts";
 
-/** One row per weather: false deaths and, in brackets, verdicts; last how many times fewer the last manner has than the first. */
+/**
+ * Returns one row per scenario: each variant's false positives with its reports in parentheses, then the reduction factor from
+ * the first variant to the last.
+ */
 export function falseDeathRows(
-  weathers: readonly Weather[],
+  scenarios: readonly Weather[],
   cells: readonly (readonly FalseDeaths[])[],
 ): readonly (readonly string[])[] {
-  return weathers.map(({ name }, at) => {
+  return scenarios.map(({ name }, at) => {
     const row = cells[at] ?? [];
     return [
       name,
-      ...row.map(({ deaths, verdicts }) => `${deaths} (${verdicts})`),
-      fewer(row[0]?.deaths ?? 0, row.at(-1)?.deaths ?? 0),
+      ...row.map(({ deaths, verdicts: reports }) => `${deaths} (${reports})`),
+      reduction(row[0]?.deaths ?? 0, row.at(-1)?.deaths ?? 0),
     ];
   });
 }
 
-/** Without a single one only a bound is known. */
-function fewer(plain: number, guarded: number): string {
+/** Formats the reduction factor. If `guarded` is zero, only a lower bound is known. */
+function reduction(plain: number, guarded: number): string {
   if (plain === 0) return "none at all";
   return guarded === 0 ? `more than ${plain}` : (plain / guarded).toFixed(1);
 }

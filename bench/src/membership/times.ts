@@ -3,18 +3,18 @@ import { GossipWorld } from "@cluster-os/simulator";
 import { randomInteger } from "@cluster-os/std";
 
 export interface Times {
-  /** From the last start until every member holds every other alive, in milliseconds. */
+  /** Milliseconds from the last start until every member considers every other alive. */
   readonly agreeMs: number;
-  /** From the kill until nobody holds the dead member alive or suspect, in milliseconds. */
+  /** Milliseconds from the kill until every other member has declared the victim failed. */
   readonly deathKnownMs: number;
 }
 
 /** All start within half a second, as after a power cut. */
 const START_WITHIN_MS = 500;
-const GIVE_UP_MS = 300_000;
-const REST_MS = 20_000;
+const TIMEOUT_MS = 300_000;
+const IDLE_MS = 20_000;
 
-/** How soon members know of each other, and of the death of one, on a LAN that loses 0.1 %. */
+/** Measures convergence and failure detection on a LAN with 0.1 % packet loss. */
 export function measureTimes(seed: number, members: number): Times {
   const alive = new Map<number, Set<NodeId>>();
   const failed = new Set<number>();
@@ -35,13 +35,13 @@ export function measureTimes(seed: number, members: number): Times {
       if (victims.has(nodeId) && status === "failed") failed.add(number);
     },
   });
-  const agreedAt = world.run(GIVE_UP_MS, () => agreeing === members);
-  world.run(world.timeline.now + REST_MS);
+  const agreedAt = world.run(TIMEOUT_MS, () => agreeing === members);
+  world.run(world.timeline.now + IDLE_MS);
   const victim = world.members[randomInteger(world.rng, members)];
   if (!victim) throw new Error("there are no members");
   victims.add(victim.nodeId);
   const killedAt = world.timeline.now;
   world.kill(victim);
-  const knownAt = world.run(killedAt + GIVE_UP_MS, () => failed.size === members - 1);
+  const knownAt = world.run(killedAt + TIMEOUT_MS, () => failed.size === members - 1);
   return { agreeMs: agreedAt - START_WITHIN_MS, deathKnownMs: knownAt - killedAt };
 }

@@ -4,14 +4,14 @@ import { build } from "esbuild";
 import { nodeWireguard, wireguardGo } from "@cluster-os/tools/parts";
 
 /**
- * Puts bench/src/mesh.ts into a folder that needs nothing of this repository: on a machine with Node, iproute2 and root,
- * `node FOLDER/mesh.js` runs it.
+ * Bundles bench/src/mesh.ts into a self-contained directory. `node DIRECTORY/mesh.js` runs it as root on any host with Node.js
+ * and iproute2.
  */
-export async function bundleMesh(folder: string): Promise<void> {
-  await mkdir(join(folder, "native"), { recursive: true });
+export async function bundleMesh(directory: string): Promise<void> {
+  await mkdir(join(directory, "native"), { recursive: true });
   await build({
     entryPoints: [join(import.meta.dirname, "../mesh.ts")],
-    outdir: folder,
+    outdir: directory,
     bundle: true,
     format: "esm",
     platform: "node",
@@ -23,6 +23,6 @@ export async function bundleMesh(folder: string): Promise<void> {
     },
     logLevel: "error",
   });
-  await copyFile(await nodeWireguard(), join(folder, "native/netlink.node"));
-  await copyFile(await wireguardGo(), join(folder, "wireguard-go"));
+  await copyFile(await nodeWireguard(), join(directory, "native/netlink.node"));
+  await copyFile(await wireguardGo(), join(directory, "wireguard-go"));
 }

@@ -5,37 +5,38 @@ import { execa } from "execa";
 import { waitFor } from "@cluster-os/std/drivers";
 import { ROLE } from "./roles.ts";
 
-/** Two ends of a cable, each a network namespace of its own. Dispose it to remove all. */
+/** The two ends of a veth pair, each in its own network namespace. */
 export const ENDS = ["a", "b"] as const;
 export type End = (typeof ENDS)[number];
 
 const PREFIX = "cos-bench-";
 const PORT = 5201;
 
+/** A veth pair between two network namespaces. Disposal stops its daemons and removes the namespaces. */
 export class Cable implements AsyncDisposable {
   readonly #daemons: ChildProcess[] = [];
 
   static async lay(): Promise<Cable> {
     await removeLeftovers();
-    const cable = new Cable();
+    const link = new Cable();
     try {
-      for (const end of ENDS) await ip("netns", "add", cable.namespace(end));
-      const far = ["peer", "name", "eth0", "netns", cable.namespace("b")];
-      await ip("link", "add", "eth0", "netns", cable.namespace("a"), "type", "veth", ...far);
+      for (const end of ENDS) await ip("netns", "add", link.namespace(end));
+      const far = ["peer", "name", "eth0", "netns", link.namespace("b")];
+      await ip("link", "add", "eth0", "netns", link.namespace("a"), "type", "veth", ...far);
       for (const end of ENDS) {
-        await ip("-n", cable.namespace(end), "address", "add", `${cable.address(end)}/24`, "dev", "eth0");
-        await ip("-n", cable.namespace(end), "link", "set", "eth0", "up");
+        await ip("-n", link.namespace(end), "address", "add", `${link.address(end)}/24`, "dev", "eth0");
+        await ip("-n", link.namespace(end), "link", "set", "eth0", "up");
       }
-      return cable;
+      return link;
     } catch (error) {
-      await cable[Symbol.asyncDispose]();
+      await link[Symbol.asyncDispose]();
       throw error;
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const daemon of this.#daemons) {
-      // It removes its socket.
+      // On SIGTERM, the daemon removes its socket.
       daemon.kill("SIGTERM");
       await once(daemon, "exit");
     }
@@ -46,12 +47,12 @@ export class Cable implements AsyncDisposable {
     return `${PREFIX}${process.pid}-${end}`;
   }
 
-  /** On the cable itself. */
+  /** Returns an end's address on the veth pair, outside any tunnel. */
   address(end: End): string {
     return `192.0.2.${ENDS.indexOf(end) + 1}`;
   }
 
-  /** A daemon in an end's namespace; it is there once `path` is. */
+  /** Starts a daemon in an end's namespace, and waits until `path` exists. */
   async start(end: End, argv: readonly string[], path: string): Promise<void> {
     const env = { ...process.env, WG_PROCESS_FOREGROUND: "1", LOG_LEVEL: "error" };
     const daemon = spawn("ip", ["netns", "exec", this.namespace(end), ...argv], { stdio: "ignore", env });
@@ -59,12 +60,12 @@ export class Cable implements AsyncDisposable {
     await waitFor(() => access(path).then(() => true), { what: path, timeoutMs: 30_000 });
   }
 
-  /** This program in a role, in an end's namespace; what it is told goes through its standard input. */
+  /** Runs this program as a helper in an end's namespace, with `input` on its standard input, and returns its output. */
   async play(end: End, role: readonly string[], input = ""): Promise<string> {
     return (await execa("ip", this.#roleArgs(end, role), { input })).stdout;
   }
 
-  /** Sends from a to b, at an address of b, for so long; what arrived there. */
+  /** Sends data from a to an address of b for `seconds`. Returns how much b received, and in what time. */
   async transfer(address: string, seconds: number): Promise<{ readonly bytes: number; readonly ms: number }> {
     const receiver = execa("ip", this.#roleArgs("b", ["receive", address, String(PORT), String(seconds)]));
     const iterator = receiver.iterable()[Symbol.asyncIterator]();
@@ -75,7 +76,7 @@ export class Cable implements AsyncDisposable {
     return JSON.parse(String(received.value)) as { readonly bytes: number; readonly ms: number };
   }
 
-  /** Of a small packet from a to an address of b and back, on average, in microseconds. */
+  /** Returns the mean ping time from a to an address of b, in microseconds. */
   async roundTrip(address: string): Promise<number> {
     const ping = ["ping", "-n", "-q", "-c", "300", "-i", "0.002", address];
     const { stdout } = await execa("ip", ["netns", "exec", this.namespace("a"), ...ping]);
@@ -89,19 +90,19 @@ export class Cable implements AsyncDisposable {
   }
 }
 
-/** What a measurement that was killed left behind. Names hold the process's ID. */
+/** Removes the namespaces and processes of killed runs. Each namespace's name contains the PID of its run. */
 async function removeLeftovers(): Promise<void> {
   for (const name of await readdir("/run/netns").catch(() => [])) {
     const pid = new RegExp(`^${PREFIX}(\\d+)-`).exec(name)?.[1];
-    if (pid === undefined || (await isThere(`/proc/${pid}`))) continue;
+    if (pid === undefined || (await exists(`/proc/${pid}`))) continue;
     const { stdout } = await execa("ip", ["netns", "pids", name]);
-    for (const left of stdout.split("\n").filter((line) => line !== ""))
-      process.kill(Number(left), "SIGKILL");
+    for (const leftover of stdout.split("\n").filter((line) => line !== ""))
+      process.kill(Number(leftover), "SIGKILL");
     await execa("ip", ["netns", "delete", name]);
   }
 }
 
-function isThere(path: string): Promise<boolean> {
+function exists(path: string): Promise<boolean> {
   return access(path).then(
     () => true,
     () => false,

@@ -9,85 +9,96 @@ import { ENDS, ip, type Cable, type End } from "./cable.ts";
 import type { TunnelWish } from "./roles.ts";
 
 /**
- * What carries packets between the ends: the cable, or WireGuard - in the kernel or in a program - that is configured by this
- * project's drivers, or by hand with wg(8).
+ * The transports to compare: the plain veth pair, and WireGuard in the kernel or in userspace ("program"), configured either by
+ * Cluster-OS's drivers or with wg(8) ("hand").
  */
 export const CARRIERS = [
-  { name: "plain cable" },
+  { name: "plain veth" },
   { name: "WireGuard in the kernel", where: "kernel", by: "driver" },
-  { name: "the same by hand", where: "kernel", by: "hand" },
+  { name: "the same, with wg(8)", where: "kernel", by: "hand" },
   { name: "wireguard-go", where: "program", by: "driver" },
-  { name: "the same by hand", where: "program", by: "hand" },
+  { name: "the same, with wg(8)", where: "program", by: "hand" },
 ] as const;
 export type Carrier = (typeof CARRIERS)[number];
 export type Tunnel = Extract<Carrier, { readonly where: string }>;
 
-const CABLE_MTU = 1500;
+const LINK_MTU = 1500;
 
-/** Makes what carries packets between the ends, and gives the address of end b on it. */
-export async function makeTunnel(cable: Cable, carrier: Carrier, wireguardGo: string): Promise<string> {
-  if (!("where" in carrier)) return cable.address("b");
+/** Sets up a transport between the ends, and returns end b's address on it. */
+export async function makeTunnel(link: Cable, transport: Carrier, wireguardGo: string): Promise<string> {
+  if (!("where" in transport)) return link.address("b");
   for (const end of ENDS) {
-    const namespace = cable.namespace(end);
-    const wish = wishOf(cable, carrier, end);
-    const { device } = wish;
-    if (carrier.where === "kernel")
+    const namespace = link.namespace(end);
+    const config = configOf(link, transport, end);
+    const { device } = config;
+    if (transport.where === "kernel")
       await ip("-n", namespace, "link", "add", "dev", device, "type", "wireguard");
-    else await cable.start(end, [wireguardGo, device], `/var/run/wireguard/${device}.sock`);
-    if (carrier.by === "driver") await cable.play(end, ["configure", carrier.where], JSON.stringify(wish));
-    else await configureByHand(namespace, wish);
-    await ip("-n", namespace, "link", "set", "dev", device, "mtu", String(meshMtu([CABLE_MTU])), "up");
-    await ip("-n", namespace, "address", "add", `${addressOf(carrier, end)}/24`, "dev", device);
+    else await link.start(end, [wireguardGo, device], `/var/run/wireguard/${device}.sock`);
+    if (transport.by === "driver")
+      await link.play(end, ["configure", transport.where], JSON.stringify(config));
+    else await configureWithWg(namespace, config);
+    await ip("-n", namespace, "link", "set", "dev", device, "mtu", String(meshMtu([LINK_MTU])), "up");
+    await ip("-n", namespace, "address", "add", `${addressOf(transport, end)}/24`, "dev", device);
   }
-  return addressOf(carrier, "b");
+  return addressOf(transport, "b");
 }
 
-function wishOf(cable: Cable, carrier: Tunnel, end: End): TunnelWish {
+function configOf(link: Cable, transport: Tunnel, end: End): TunnelWish {
   return {
-    device: deviceOf(carrier, end),
+    device: deviceOf(transport, end),
     privateKey: toBase64(privateKeyOf(end)),
-    listenPort: portOf(carrier),
+    listenPort: portOf(transport),
     peer: {
       publicKey: toBase64(agreementKeyFromPrivate(privateKeyOf(other(end))).publicKey),
-      endpoint: `${cable.address(other(end))}:${portOf(carrier)}`,
-      allowedIps: [`${addressOf(carrier, other(end))}/32`],
+      endpoint: `${link.address(other(end))}:${portOf(transport)}`,
+      allowedIps: [`${addressOf(transport, other(end))}/32`],
     },
   };
 }
 
-/** As a person would. wg(8) opens a file for the key: what Node gives a child as its standard input is a socket, which cannot be. */
-async function configureByHand(namespace: string, wish: TunnelWish): Promise<void> {
-  const { device, privateKey, listenPort, peer } = wish;
-  const folder = await mkdtemp(join(tmpdir(), "bench-wg-"));
+/**
+ * Configures a device with wg(8). The key needs a file, because a Node.js child's standard input is a socket, which wg cannot
+ * open.
+ */
+async function configureWithWg(namespace: string, config: TunnelWish): Promise<void> {
+  const { device, privateKey, listenPort, peer } = config;
+  const directory = await mkdtemp(join(tmpdir(), "bench-wg-"));
   try {
-    const key = join(folder, "key");
+    const key = join(directory, "key");
     await writeFile(key, privateKey, { mode: 0o600 });
-    const own = ["listen-port", String(listenPort), "private-key", key];
-    const its = ["peer", peer.publicKey, "endpoint", peer.endpoint, "allowed-ips", peer.allowedIps.join(",")];
-    await execa("ip", ["netns", "exec", namespace, "wg", "set", device, ...own, ...its]);
+    const deviceArgs = ["listen-port", String(listenPort), "private-key", key];
+    const peerArgs = [
+      "peer",
+      peer.publicKey,
+      "endpoint",
+      peer.endpoint,
+      "allowed-ips",
+      peer.allowedIps.join(","),
+    ];
+    await execa("ip", ["netns", "exec", namespace, "wg", "set", device, ...deviceArgs, ...peerArgs]);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 
-/** Unique on this machine: wireguard-go's sockets share one folder. */
-function deviceOf(carrier: Tunnel, end: End): string {
-  return `cmb${process.pid % 100_000}${CARRIERS.indexOf(carrier)}${end}`;
+/** Returns a device name that is unique on this host, because all wireguard-go sockets share one directory. */
+function deviceOf(transport: Tunnel, end: End): string {
+  return `cmb${process.pid % 100_000}${CARRIERS.indexOf(transport)}${end}`;
 }
 
-function addressOf(carrier: Tunnel, end: End): string {
-  return `198.51.${100 + CARRIERS.indexOf(carrier)}.${ENDS.indexOf(end) + 1}`;
+function addressOf(transport: Tunnel, end: End): string {
+  return `198.51.${100 + CARRIERS.indexOf(transport)}.${ENDS.indexOf(end) + 1}`;
 }
 
-function portOf(carrier: Tunnel): number {
-  return 51820 + CARRIERS.indexOf(carrier);
+function portOf(transport: Tunnel): number {
+  return 51820 + CARRIERS.indexOf(transport);
 }
 
 function other(end: End): End {
   return end === "a" ? "b" : "a";
 }
 
-/** Nothing is secret here. */
+/** Returns a fixed test key. */
 function privateKeyOf(end: End): Uint8Array {
   return new Uint8Array(32).fill(end === "a" ? 0x48 : 0x50);
 }

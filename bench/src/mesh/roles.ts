@@ -7,13 +7,13 @@ import { UserspaceWireGuard } from "@cluster-os/mesh/drivers";
 import { KernelWireGuard } from "@cluster-os/node-wireguard";
 import { fromBase64 } from "@cluster-os/std";
 
-/** The word that makes this program one end's helper, in that end's namespace. */
+/** The argument that makes this program run as a helper in one end's namespace. */
 export const ROLE = "role";
 
-/** What is written: as long as a few segments of a network card. */
+/** The buffer for each write, about the size of a few offloaded TCP segments. */
 const CHUNK = Buffer.alloc(256 * 1024);
 
-/** How an end's device is to be; keys in base64. */
+/** The configuration of one end's WireGuard device. Keys are in base64. */
 export interface TunnelWish {
   readonly device: string;
   readonly privateKey: string;
@@ -32,7 +32,7 @@ export async function playRole([role, ...args]: readonly string[]): Promise<void
   else throw new TypeError(`there is no role ${role}`);
 }
 
-/** One connection: says that it waits, takes what comes for so long, and says how much it was. */
+/** Prints a line once it listens, reads from one connection for `seconds`, and prints the amount received. */
 async function receive(address: string, port: number, seconds: number): Promise<void> {
   const server = createServer().listen(port, address);
   await once(server, "listening");
@@ -42,31 +42,32 @@ async function receive(address: string, port: number, seconds: number): Promise<
   const startedAt = performance.now();
   let bytes = 0;
   let ms = 0;
-  for await (const part of socket as AsyncIterable<Buffer>) {
-    bytes += part.length;
+  for await (const chunk of socket as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
     ms = performance.now() - startedAt;
-    // Cut off: what lies in buffers by then would take a slow tunnel longer than the measurement.
+    // Stop without draining: on a slow tunnel, emptying the buffers would take longer than the measurement.
     if (ms > seconds * 1000) break;
   }
   console.log(JSON.stringify({ bytes, ms }));
   server.close();
 }
 
-/** Sends until the other end has enough. */
+/** Sends until the receiver closes the connection. */
 async function send(address: string, port: number): Promise<void> {
   const socket = connect(port, address);
   await once(socket, "connect");
-  const happens = (event: string) => new Promise((resolve) => socket.once(event, resolve));
-  const ended = happens("close");
-  // A reset is how the other end says that it has enough.
+  const nextEvent = (event: string) => new Promise((resolve) => socket.once(event, resolve));
+  const closed = nextEvent("close");
+  // The receiver ends the transfer with a reset.
   socket.on("error", () => undefined);
-  while (!socket.closed) if (!socket.write(CHUNK)) await Promise.race([happens("drain"), ended]);
+  while (!socket.closed) if (!socket.write(CHUNK)) await Promise.race([nextEvent("drain"), closed]);
 }
 
-async function configure(carrier: string, input: string): Promise<void> {
+async function configure(implementation: string, input: string): Promise<void> {
   const { device, privateKey, listenPort, peer } = JSON.parse(input) as TunnelWish;
   const publicKeyOf = (key: Uint8Array): Uint8Array => agreementKeyFromPrivate(key).publicKey;
-  const driver = carrier === "kernel" ? new KernelWireGuard() : new UserspaceWireGuard({ publicKeyOf });
+  const driver =
+    implementation === "kernel" ? new KernelWireGuard() : new UserspaceWireGuard({ publicKeyOf });
   const change: DeviceChange = {
     privateKey: fromBase64(privateKey),
     listenPort,

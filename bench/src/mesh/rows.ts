@@ -1,13 +1,13 @@
 import type { Carrier } from "./carriers.ts";
 
-/** What went over a connection, as its receiver saw it, and what it cost the machine. */
+/** One transfer as measured by the receiver, with its CPU cost on the host. */
 export interface Transfer {
   readonly carrier: Carrier;
   readonly bytes: number;
   readonly ms: number;
-  /** Time of processors that was not idle meanwhile, the ends' programs' included, in milliseconds. */
+  /** The busy time of all CPUs during the transfer, including sender and receiver, in milliseconds. */
   readonly busyMs: number;
-  /** Of a small packet there and back again, on average of some hundred, with nothing else on the way, in microseconds. */
+  /** The mean round-trip time of a few hundred pings on the idle link, in microseconds. */
   readonly roundTripUs: number;
 }
 
@@ -16,7 +16,7 @@ export function rateOf({ bytes, ms }: Pick<Transfer, "bytes" | "ms">): number {
   return (bytes * 8) / (ms * 1000);
 }
 
-/** One row per carrier, in the order in which they were first measured. */
+/** Returns one row per transport, in the order of first measurement. */
 export function carrierRows(transfers: readonly Transfer[]): readonly (readonly string[])[] {
   const groups = Map.groupBy(transfers, ({ carrier }) => carrier);
   const [first] = groups.values();
@@ -35,7 +35,7 @@ export function carrierRows(transfers: readonly Transfer[]): readonly (readonly 
   });
 }
 
-/** NaN of nothing. */
+/** Returns NaN for an empty list. */
 function median(values: readonly number[]): number {
   const sorted = [...values].sort((left, right) => left - right);
   const middle = Math.floor(sorted.length / 2);

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { LARGE = 4 << 20, MOST_TRIPS = 100000, LEAST_TRIPS = 5 };
+enum { LARGE = 4 << 20, MAX_TRIPS = 100000, MIN_TRIPS = 5 };
 enum { MORE, LAST };
 static char message[LARGE];
-static double trips[MOST_TRIPS];
+static double trips[MAX_TRIPS];
 
 static int ascending(const void *left, const void *right) {
   double difference = *(const double *)left - *(const double *)right;
@@ -19,7 +19,7 @@ static double measure(int bytes, double seconds) {
   int count = 0;
   for (int tag = MORE; tag == MORE;) {
     double start = MPI_Wtime();
-    if (count == MOST_TRIPS - 1 || (start > end && count >= LEAST_TRIPS)) tag = LAST;
+    if (count == MAX_TRIPS - 1 || (start > end && count >= MIN_TRIPS)) tag = LAST;
     MPI_Send(message, bytes, MPI_BYTE, 1, tag, MPI_COMM_WORLD);
     MPI_Recv(message, bytes, MPI_BYTE, 1, tag, MPI_COMM_WORLD, MPI_STATUS_IGNORE);
     trips[count++] = MPI_Wtime() - start;

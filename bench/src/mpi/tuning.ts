@@ -40,7 +40,7 @@ export async function tune(lab: Lab, settings: readonly Setting[]): Promise<Asyn
   return undo.move();
 }
 
-/** Sets both ends of every cable, and waits until the mesh has followed. */
+/** Sets the MTU at both ends of every veth pair, and waits until the mesh has followed. */
 async function setLanMtu(lab: Lab, mtu: number): Promise<void> {
   const machines = await lab.machines();
   for (const machine of machines) {

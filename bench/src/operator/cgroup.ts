@@ -10,16 +10,16 @@ export interface Limits {
   readonly cpus: number;
 }
 
-/** Where the two versions of cgroups (cgroups(7)) keep the same things. */
+/** The control files, which differ between the two cgroup versions (cgroups(7)). */
 interface Files {
-  readonly folders: readonly string[];
+  readonly directories: readonly string[];
   readonly limits: (limits: Limits) => Readonly<Record<string, string>>;
   readonly charged: string;
   readonly peak: string;
   readonly cpuStat: string;
 }
 
-/** A group of processes under limits, as a kubelet makes one for a container. Needs root. */
+/** A cgroup with CPU and memory limits, like the one that a kubelet creates for a container. Needs root. */
 export class Cgroup implements AsyncDisposable {
   readonly #files: Files;
 
@@ -33,60 +33,60 @@ export class Cgroup implements AsyncDisposable {
       () => false,
     );
     if (isUnified) await writeFile(`${ROOT}/cgroup.subtree_control`, "+cpu +memory");
-    const files = isUnified ? unified(name) : split(name);
-    for (const folder of files.folders) {
-      // Left by a run that was ended: with its limits and counts.
-      await rmdir(folder).catch(() => {});
-      await mkdir(folder);
+    const files = isUnified ? v2Files(name) : v1Files(name);
+    for (const directory of files.directories) {
+      // Remove a killed run's cgroup, which still has its limits and counters.
+      await rmdir(directory).catch(() => {});
+      await mkdir(directory);
     }
     for (const [file, text] of Object.entries(files.limits(limits))) await writeFile(file, text);
     return new Cgroup(files);
   }
 
-  /** Who writes its process ID into these is in the group. */
+  /** The cgroup.procs files. A process joins the cgroup by writing its PID to each. */
   get doors(): readonly string[] {
-    return this.#files.folders.map((folder) => join(folder, "cgroup.procs"));
+    return this.#files.directories.map((directory) => join(directory, "cgroup.procs"));
   }
 
-  /** Memory that counts against the limit, now and at most so far, in bytes. */
+  /** Returns the current and peak memory charged against the limit, in bytes. */
   async memory(): Promise<{ readonly charged: number; readonly peak: number }> {
     const read = async (file: string): Promise<number> => Number(await readFile(file, "utf8"));
     return { charged: await read(this.#files.charged), peak: await read(this.#files.peak) };
   }
 
-  /** In how many periods of 100 ms it was stopped because its share of the processors was used up. */
+  /** Returns the number of 100 ms periods in which the cgroup was throttled. */
   async throttledPeriods(): Promise<number> {
     const stat = await readFile(this.#files.cpuStat, "utf8");
     return Number(/^nr_throttled ([0-9]+)$/m.exec(stat)?.[1]);
   }
 
-  /** Once all its processes have ended. */
+  /** Removes the cgroup as soon as all its processes have exited. */
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const folder of this.#files.folders) {
-      const removed = () => rmdir(folder).then(() => true);
-      await waitFor(removed, { what: `the end of ${folder}`, timeoutMs: 5000 });
+    for (const directory of this.#files.directories) {
+      const removed = () => rmdir(directory).then(() => true);
+      await waitFor(removed, { what: `the removal of ${directory}`, timeoutMs: 5000 });
     }
   }
 }
 
-function unified(name: string): Files {
-  const folder = `${ROOT}/${name}`;
+function v2Files(name: string): Files {
+  const directory = `${ROOT}/${name}`;
   return {
-    folders: [folder],
+    directories: [directory],
     limits: ({ memoryBytes, cpus }) => ({
-      [`${folder}/memory.max`]: String(memoryBytes),
-      [`${folder}/cpu.max`]: `${Math.round(cpus * PERIOD_US)} ${PERIOD_US}`,
+      [`${directory}/memory.max`]: String(memoryBytes),
+      [`${directory}/cpu.max`]: `${Math.round(cpus * PERIOD_US)} ${PERIOD_US}`,
     }),
-    charged: `${folder}/memory.current`,
-    peak: `${folder}/memory.peak`,
-    cpuStat: `${folder}/cpu.stat`,
+    charged: `${directory}/memory.current`,
+    peak: `${directory}/memory.peak`,
+    cpuStat: `${directory}/cpu.stat`,
   };
 }
 
-function split(name: string): Files {
+function v1Files(name: string): Files {
   const [memory, cpu] = [`${ROOT}/memory/${name}`, `${ROOT}/cpu/${name}`];
   return {
-    folders: [memory, cpu],
+    directories: [memory, cpu],
     limits: ({ memoryBytes, cpus }) => ({
       [`${memory}/memory.limit_in_bytes`]: String(memoryBytes),
       [`${cpu}/cpu.cfs_period_us`]: String(PERIOD_US),

@@ -8,7 +8,7 @@ import {
 import { nodeIdOf, nodeName } from "@cluster-os/identity";
 import type { KubeObject } from "@cluster-os/kube";
 
-/** The objects of one machine that is not there, as bootstrap, node-agent and kubelet write them. */
+/** The API objects of one fake node, as bootstrap, node-agent and the kubelet would write them. */
 export interface FakeNode {
   readonly name: string;
   readonly clusterNode: ClusterNodeObject;
@@ -21,7 +21,7 @@ export interface FakeNode {
   readonly bootstrapStatus: ClusterNodeStatus;
 }
 
-/** `count` machines, each of which lists so many others as its peers in the mesh. Indexes begin at 1. */
+/** Generates `count` fake nodes, each with `peers` mesh peers. Indexes start at 1. */
 export function fakeFleet(count: number, peers: number, nowIso: string): readonly FakeNode[] {
   const nodes = Array.from({ length: count }, (_, position) => {
     const nodeId = nodeIdOf(keyOfPosition(position));
@@ -74,7 +74,7 @@ export function fakeFleet(count: number, peers: number, nowIso: string): readonl
   });
 }
 
-/** A public key of 32 bytes unlike those of the other positions. */
+/** Returns a 32-byte public key that is unique to this position. */
 function keyOfPosition(position: number): Uint8Array {
   const key = new Uint8Array(32).fill(1);
   new DataView(key.buffer).setUint32(0, position);
@@ -100,7 +100,7 @@ const CAPABILITIES: ClusterNodeStatus["capabilities"] = {
   ],
 };
 
-/** What pods were run from; a kubelet lists up to fifty. */
+/** The node's cached container images. A kubelet lists up to 50. */
 const IMAGES = Array.from({ length: 10 }, (_, index) => ({
   names: [
     `registry.example/image-${index}@sha256:${String(index).repeat(64)}`,
@@ -139,7 +139,7 @@ function kubernetesNode(name: string, address: string, nowIso: string): KubeObje
   return node;
 }
 
-/** As a kubelet writes them every five minutes, whether or not anything changed. */
+/** Returns the Node conditions that a kubelet writes every five minutes, even if nothing has changed. */
 export function nodeConditions(nowIso: string): readonly object[] {
   return ["MemoryPressure", "DiskPressure", "PIDPressure", "Ready"].map((type) => ({
     type,

@@ -13,20 +13,20 @@ import { nodeConditions, type FakeNode } from "./fleet-objects.ts";
 
 export const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
 
-/** node-agent's pace (a third of its Lease's life), and a kubelet's for a Node on which nothing changes. */
+/** node-agent's renewal interval (a third of its Lease duration), and the kubelet's status interval for an unchanged Node. */
 const HEARTBEAT_MS = 5000;
 const KUBELET_MS = 300_000;
-/** Calls under way at once: as many as an API server of two cores is served best with. */
-const CALLERS = 16;
+/** The number of concurrent requests that gives the best throughput from an API server on two cores. */
+const CONCURRENCY = 16;
 
-/** Stands for bootstrap, node-agent and kubelet of every machine, and for the person who changes specs. */
+/** Simulates bootstrap, node-agent and the kubelet of every node, and an administrator who edits specs. */
 export class Fleet {
   readonly #client: KubeClient;
   readonly #nodes: readonly FakeNode[];
   readonly #firstRenewedAt = new Map<string, number>();
   readonly #renewedAt = new Map<string, number>();
-  #alive: AbortController | undefined;
-  #hearts: Promise<unknown> = Promise.resolve();
+  #abort: AbortController | undefined;
+  #loops: Promise<unknown> = Promise.resolve();
   #renewals = 0;
   #failures = 0;
   #longestGapMs = 0;
@@ -40,12 +40,12 @@ export class Fleet {
     return this.#nodes.map(({ name }) => name);
   }
 
-  /** Renewals that got through, calls that failed, and the longest time between two renewals of one Lease. */
+  /** The successful renewals, the failed requests, and the longest time between two renewals of one Lease. */
   get heartbeats() {
     return { renewals: this.#renewals, failures: this.#failures, longestGapMs: this.#longestGapMs };
   }
 
-  /** When each Lease was first renewed since the hearts were started, in milliseconds of performance.now(). */
+  /** When each Lease was first renewed after {@link startHeartbeats}, in milliseconds of performance.now(). */
   get firstRenewedAt(): ReadonlyMap<string, number> {
     return this.#firstRenewedAt;
   }
@@ -60,45 +60,45 @@ export class Fleet {
       this.#nodes,
       async ({ name, clusterNode, lease, node, agentStatus, bootstrapStatus }) => {
         const client = this.#client;
-        await patiently(() => client.create(CLUSTER_NODES, clusterNode));
-        await patiently(() => client.create(RESOURCES.lease, lease));
-        await patiently(() => client.create(RESOURCES.node, node));
-        await patiently(() => this.#report(name, bootstrapStatus, "cluster-os-bootstrap"));
-        await patiently(() => this.#report(name, agentStatus, "cluster-os-node-agent"));
+        await withRetryAfter(() => client.create(CLUSTER_NODES, clusterNode));
+        await withRetryAfter(() => client.create(RESOURCES.lease, lease));
+        await withRetryAfter(() => client.create(RESOURCES.node, node));
+        await withRetryAfter(() => this.#report(name, bootstrapStatus, "cluster-os-bootstrap"));
+        await withRetryAfter(() => this.#report(name, agentStatus, "cluster-os-node-agent"));
       },
     );
   }
 
-  /** Every Lease is renewed at node-agent's pace from now on, evenly spread; kubelets report, too. */
+  /** Starts the Lease renewals and the kubelets' status updates, spread evenly over their intervals. */
   startHearts(): void {
-    const alive = (this.#alive = new AbortController());
+    const abort = (this.#abort = new AbortController());
     const count = this.#nodes.length;
     this.#longestGapMs = 0;
     this.#renewedAt.clear();
     this.#firstRenewedAt.clear();
-    this.#hearts = Promise.all(
+    this.#loops = Promise.all(
       this.#nodes.flatMap(({ name }, position) => [
-        repeat(HEARTBEAT_MS, (HEARTBEAT_MS * position) / count, () => this.#renew(name), alive.signal),
-        repeat(KUBELET_MS, (KUBELET_MS * position) / count, () => this.#reportNode(name), alive.signal),
+        repeat(HEARTBEAT_MS, (HEARTBEAT_MS * position) / count, () => this.#renew(name), abort.signal),
+        repeat(KUBELET_MS, (KUBELET_MS * position) / count, () => this.#reportNode(name), abort.signal),
       ]),
     );
   }
 
-  /** As if the network of all machines was gone. Resolves when no renewal is under way any more. */
+  /** Stops all heartbeats, as in a network outage. Resolves when no renewal is in flight. */
   async stopHearts(): Promise<void> {
-    this.#alive?.abort();
-    await this.#hearts;
+    this.#abort?.abort();
+    await this.#loops;
   }
 
-  /** Writes a label into every spec, so many a second or as fast as it goes; returns when each write was begun. */
+  /** Sets a label in every spec, at up to `perSecond` writes per second. Returns the start time of each write. */
   async label(name: string, value: string, perSecond: number): Promise<ReadonlyMap<string, number>> {
-    const begun = performance.now();
+    const startedAt = performance.now();
     const sentAt = new Map<string, number>();
     await inParallel([...this.#nodes.entries()], async ([position, node]) => {
-      await delay(Math.max(0, begun + (position / perSecond) * 1000 - performance.now()));
+      await delay(Math.max(0, startedAt + (position / perSecond) * 1000 - performance.now()));
       sentAt.set(node.name, performance.now());
       const patch = { spec: { labels: { [name]: value } } };
-      await patiently(() => this.#client.patch(CLUSTER_NODES, { name: node.name }, patch));
+      await withRetryAfter(() => this.#client.patch(CLUSTER_NODES, { name: node.name }, patch));
     });
     return sentAt;
   }
@@ -139,27 +139,27 @@ export class Fleet {
   }
 }
 
-/** Calls `act` every so often, the first time after a while, until the signal; one call at a time. */
+/** Calls `action` after `firstMs` and then every `everyMs`, until `signal` is aborted. Calls never overlap. */
 async function repeat(
   everyMs: number,
   firstMs: number,
-  act: () => Promise<void>,
+  action: () => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
   for (let waitMs = firstMs; ;) {
     await delay(waitMs, signal).catch(() => {});
     if (signal.aborted) return;
-    const begun = performance.now();
-    await act();
-    waitMs = Math.max(0, begun + everyMs - performance.now());
+    const startedAt = performance.now();
+    await action();
+    waitMs = Math.max(0, startedAt + everyMs - performance.now());
   }
 }
 
-/** As kubectl does: an API server that has too much to do says when to come again. */
-async function patiently<T>(act: () => Promise<T>): Promise<T> {
+/** Retries as long as the API server responds with Retry-After, as kubectl does. */
+async function withRetryAfter<T>(action: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
-      return await act();
+      return await action();
     } catch (error) {
       if (!(error instanceof KubeError) || error.retryAfterMs === undefined) throw error;
       await delay(error.retryAfterMs);
@@ -167,10 +167,10 @@ async function patiently<T>(act: () => Promise<T>): Promise<T> {
   }
 }
 
-async function inParallel<T>(items: readonly T[], act: (item: T) => Promise<void>): Promise<void> {
+async function inParallel<T>(items: readonly T[], action: (item: T) => Promise<void>): Promise<void> {
   const rest = items[Symbol.iterator]();
   const work = async (): Promise<void> => {
-    for (const item of rest) await act(item);
+    for (const item of rest) await action(item);
   };
-  await Promise.all(Array.from({ length: CALLERS }, work));
+  await Promise.all(Array.from({ length: CONCURRENCY }, work));
 }

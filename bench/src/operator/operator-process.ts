@@ -11,10 +11,10 @@ import { Cgroup, type Limits } from "./cgroup.ts";
 import { parseSamples, type Sample } from "./samples.ts";
 
 const APPS = join(import.meta.dirname, "../../../apps");
-/** Enters the groups that are named before "--", and becomes the program after it. */
+/** Joins the cgroups listed before "--", and execs the command after it. */
 const ENTER = 'while [ "$1" != -- ]; do echo $$ > "$1" || exit; shift; done; shift; exec "$@"';
 
-/** What it has used and done, at one moment. */
+/** A snapshot of the operator's resource usage and metrics. */
 export interface Look {
   readonly at: number;
   readonly usage: Usage;
@@ -25,41 +25,44 @@ export interface Look {
 
 /** The operator as its image runs it: bundled, under the chart's limits, as its own service account. */
 export class OperatorProcess implements AsyncDisposable {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #cgroup: Cgroup;
   readonly #child: ReturnType<typeof spawn>;
   #port: number | undefined;
-  /** Rejects when it ends by itself. */
+  /** Rejects when the process exits. */
   readonly failed: Promise<never>;
 
-  private constructor(folder: string, cgroup: Cgroup, child: ReturnType<typeof spawn>) {
-    this.#folder = folder;
+  private constructor(directory: string, cgroup: Cgroup, child: ReturnType<typeof spawn>) {
+    this.#directory = directory;
     this.#cgroup = cgroup;
     this.#child = child;
     this.failed = child.then(({ exitCode, signal }) => {
       throw new Error(
-        `the operator ended (${exitCode ?? signal}): the API server may be too slow for it here`,
+        `the operator exited (${exitCode ?? signal}): the API server may be too slow for it here`,
       );
     });
     this.failed.catch(() => {});
   }
 
-  /** Starts it; it is not ready yet. `begun` is when, in milliseconds of performance.now(). */
+  /** Starts the operator without waiting for it to be ready. `startedAt` is in milliseconds of performance.now(). */
   static async start(
     api: ApiServer,
     limits: Limits,
-  ): Promise<{ readonly operator: OperatorProcess; readonly begun: number }> {
-    const folder = await mkdtemp(join(tmpdir(), "operator-bench-"));
-    await bundle(APPS, [OPERATOR_NAME], folder);
-    await writeFile(join(folder, "package.json"), '{ "type": "module" }');
-    const kubeconfig = join(folder, "kubeconfig");
+  ): Promise<{ readonly operator: OperatorProcess; readonly startedAt: number }> {
+    const directory = await mkdtemp(join(tmpdir(), "operator-bench-"));
+    await bundle(APPS, [OPERATOR_NAME], directory);
+    await writeFile(join(directory, "package.json"), '{ "type": "module" }');
+    const kubeconfig = join(directory, "kubeconfig");
     await writeFile(kubeconfig, JSON.stringify(await kubeconfigOf(api)), { mode: 0o600 });
     const cgroup = await Cgroup.make("cluster-os-bench-operator", limits);
-    const begun = performance.now();
-    return { operator: new OperatorProcess(folder, cgroup, spawn(folder, kubeconfig, cgroup)), begun };
+    const startedAt = performance.now();
+    return {
+      operator: new OperatorProcess(directory, cgroup, spawn(directory, kubeconfig, cgroup)),
+      startedAt,
+    };
   }
 
-  /** What it says of itself and what Linux says of it. */
+  /** Reads the operator's metrics and its resource usage. */
   async look(): Promise<Look> {
     const pid = this.#child.pid ?? 0;
     const read = (name: string): Promise<string> => readFile(`/proc/${pid}/${name}`, "utf8");
@@ -69,37 +72,37 @@ export class OperatorProcess implements AsyncDisposable {
     return { at: performance.now(), usage, charged: (await this.#cgroup.memory()).charged, samples };
   }
 
-  /** Highest memory charged to it so far, in bytes, and periods of 100 ms in which it was held back. */
+  /** Returns the peak memory charged to it, in bytes, and the number of 100 ms periods in which it was throttled. */
   async worst(): Promise<{ readonly peak: number; readonly throttled: number }> {
     const throttled = await this.#cgroup.throttledPeriods();
     return { peak: (await this.#cgroup.memory()).peak, throttled };
   }
 
-  /** The end of its log. */
+  /** Returns the end of its log. */
   async lastWords(): Promise<string> {
-    return (await readFile(logOf(this.#folder), "utf8")).slice(-2000);
+    return (await readFile(logOf(this.#directory), "utf8")).slice(-2000);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#child.kill("SIGTERM");
-    const late = setTimeout(() => this.#child.kill("SIGKILL"), 10_000);
+    const killTimer = setTimeout(() => this.#child.kill("SIGKILL"), 10_000);
     await this.#child;
-    clearTimeout(late);
+    clearTimeout(killTimer);
     await this.#cgroup[Symbol.asyncDispose]();
-    await rm(this.#folder, { recursive: true });
+    await rm(this.#directory, { recursive: true });
   }
 
-  /** The port is in its log. */
+  /** Waits until the operator has logged its port, and returns it. */
   async #listening(): Promise<number> {
     const find = async (): Promise<string | undefined> =>
-      /"port":([0-9]+)/.exec(await readFile(logOf(this.#folder), "utf8"))?.[1];
+      /"port":([0-9]+)/.exec(await readFile(logOf(this.#directory), "utf8"))?.[1];
     return Number(await waitFor(find, { what: "the operator's port", timeoutMs: 30_000 }));
   }
 }
 
-function spawn(folder: string, kubeconfig: string, cgroup: Cgroup) {
-  const program = [process.execPath, join(folder, `${OPERATOR_NAME}.js`), "--kubeconfig", kubeconfig];
-  const stderr = { file: logOf(folder) };
+function spawn(directory: string, kubeconfig: string, cgroup: Cgroup) {
+  const program = [process.execPath, join(directory, `${OPERATOR_NAME}.js`), "--kubeconfig", kubeconfig];
+  const stderr = { file: logOf(directory) };
   return execa("sh", ["-c", ENTER, "sh", ...cgroup.doors, "--", ...program, "--port", "0"], {
     stdin: "ignore",
     stdout: "ignore",
@@ -108,8 +111,8 @@ function spawn(folder: string, kubeconfig: string, cgroup: Cgroup) {
   });
 }
 
-function logOf(folder: string): string {
-  return join(folder, "log");
+function logOf(directory: string): string {
+  return join(directory, "log");
 }
 
 async function kubeconfigOf(api: ApiServer): Promise<object> {

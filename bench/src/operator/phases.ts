@@ -1,47 +1,47 @@
 import type { Look } from "./operator-process.ts";
 import { total } from "./samples.ts";
 
-/** What the operator did between two looks. */
+/** The operator's activity between two snapshots. */
 export interface Deeds {
   readonly seconds: number;
   readonly reconciles: number;
-  /** Reconciles that failed and were put back. */
+  /** Reconciles that failed and were requeued. */
   readonly retries: number;
   readonly patches: number;
-  /** Events: what it tells people. */
+  /** Events created. */
   readonly posts: number;
   /** Renewals of its own lease. */
   readonly puts: number;
   readonly deletes: number;
   /** Lists and watches. */
   readonly gets: number;
-  /** How long the API took to answer a patch, on average, in milliseconds; NaN if there was none. */
+  /** The mean latency of a patch, in milliseconds. NaN if there was none. */
   readonly answerMs: number;
-  /** Of a core. */
+  /** CPU use, as a fraction of one core. */
   readonly cpuShare: number;
 }
 
 export function deedsBetween(before: Look, after: Look): Deeds {
-  const grown = (name: string, labels: Readonly<Record<string, string>> = {}): number =>
+  const increase = (name: string, labels: Readonly<Record<string, string>> = {}): number =>
     total(after.samples, name, labels) - total(before.samples, name, labels);
   const patch = { verb: "PATCH" };
-  const requests = (method: string): number => grown("rest_client_requests_total", { method });
+  const requests = (method: string): number => increase("rest_client_requests_total", { method });
   const seconds = (after.at - before.at) / 1000;
   return {
     seconds,
-    reconciles: grown("controller_runtime_reconcile_total"),
-    retries: grown("workqueue_retries_total"),
+    reconciles: increase("controller_runtime_reconcile_total"),
+    retries: increase("workqueue_retries_total"),
     patches: requests("PATCH"),
     posts: requests("POST"),
     puts: requests("PUT"),
     deletes: requests("DELETE"),
     gets: requests("GET"),
-    answerMs: (1000 * grown("rest_client_request_duration_seconds_sum", patch)) / requests("PATCH"),
+    answerMs: (1000 * increase("rest_client_request_duration_seconds_sum", patch)) / requests("PATCH"),
     cpuShare: (after.usage.ticks - before.usage.ticks) / 100 / seconds,
   };
 }
 
-/** Writes that are not the renewal of its own lease. */
+/** Counts the writes, excluding renewals of the operator's own Lease. */
 export function writesOf({ patches, posts, deletes }: Deeds): number {
   return patches + posts + deletes;
 }
@@ -53,22 +53,22 @@ export interface Phase {
 }
 
 export const PHASE_HEADERS = [
-  "while",
+  "phase",
   "time (s)",
   "reconciles (1)",
   "retries (1)",
   "patches (1)",
   "events (1)",
   "reads (1)",
-  "API's answer (ms)",
+  "API latency (ms)",
   "CPU (% of a core)",
   "PSS (MiB)",
   "RSS (MiB)",
   "charged (MiB)",
 ] as const;
 
-export function phaseRow({ name, deeds, after }: Phase): readonly string[] {
-  const { seconds, reconciles, retries, patches, posts, gets, answerMs, cpuShare } = deeds;
+export function phaseRow({ name, deeds: activity, after }: Phase): readonly string[] {
+  const { seconds, reconciles, retries, patches, posts, gets, answerMs, cpuShare } = activity;
   return [
     name,
     seconds.toFixed(0),

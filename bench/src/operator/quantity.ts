@@ -9,7 +9,7 @@ const UNITS: Readonly<Record<string, number>> = {
   Gi: 2 ** 30,
 };
 
-/** The number that a Kubernetes quantity is: `192Mi`, `500m`, `1`. */
+/** Parses a Kubernetes quantity such as `192Mi`, `500m` or `1`. */
 export function parseQuantity(text: string): number {
   const [, number, unit = ""] = /^([0-9.]+)([a-zA-Z]*)$/.exec(text) ?? [];
   const factor = UNITS[unit];

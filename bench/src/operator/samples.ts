@@ -5,7 +5,7 @@ export interface Sample {
   readonly value: number;
 }
 
-/** Reads Prometheus' text format, as far as values without a time go. */
+/** Parses the Prometheus text format. Samples with a timestamp are skipped. */
 export function parseSamples(text: string): readonly Sample[] {
   return [...text.matchAll(/^([a-zA-Z_:][a-zA-Z0-9_:]*)(?:\{(.*)\})? (\S+)$/gm)].map(
     ([, name = "", labels = "", value]) => ({
@@ -18,7 +18,7 @@ export function parseSamples(text: string): readonly Sample[] {
   );
 }
 
-/** The sum of all samples of this name that have these labels. */
+/** Sums the samples that have this name and these labels. */
 export function total(
   samples: readonly Sample[],
   name: string,

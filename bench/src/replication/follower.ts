@@ -1,4 +1,4 @@
-/** A machine in a process of its own, until its parent ends it. It follows, and leads when it is told a nomination. */
+/** Runs one replica until its parent kills it. It starts as a follower, and leads when it receives a nomination. */
 import type { Nomination } from "@cluster-os/replication";
 import { openMachine, type MachineOptions } from "./machine.ts";
 

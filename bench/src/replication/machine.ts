@@ -9,10 +9,10 @@ import {
   type Replica,
 } from "@cluster-os/replication/drivers";
 
-/** One machine of the measurement: on a loopback address of its own. */
+/** A simulated node with one replica, on its own loopback address. */
 export interface MachineOptions {
   readonly self: string;
-  /** Holds the directory as `state`, and the store. */
+  /** Contains the replicated directory, `state`, and the replica's store. */
   readonly folder: string;
   readonly addresses: Readonly<Record<string, { readonly host: string; readonly port: number }>>;
   readonly credentials: Credentials;

@@ -6,8 +6,8 @@ import type { MachineOptions } from "./machine.ts";
 
 export const IDS = ["a", "b", "c"];
 
-/** Three machines on loopback addresses of their own, each with a directory below `folder`. */
-export async function machineOptions(folder: string): Promise<readonly MachineOptions[]> {
+/** Returns the options for three nodes, each with its own loopback address and a subdirectory of `root`. */
+export async function machineOptions(root: string): Promise<readonly MachineOptions[]> {
   using authority = new Authority();
   const addresses: Record<string, { readonly host: string; readonly port: number }> = {};
   for (const [at, id] of IDS.entries()) {
@@ -15,13 +15,13 @@ export async function machineOptions(folder: string): Promise<readonly MachineOp
     addresses[id] = { host, port: await freePort(host) };
   }
   return IDS.map((self) => {
-    const own = join(folder, self);
-    mkdirSync(join(own, "state"), { recursive: true });
-    return { self, folder: own, addresses, credentials: authority.issue(self) };
+    const directory = join(root, self);
+    mkdirSync(join(directory, "state"), { recursive: true });
+    return { self, folder: directory, addresses, credentials: authority.issue(self) };
   });
 }
 
-/** One of them as a process; `execArgv` are Node's own options. */
+/** Starts a node as a child process. `execArgv` holds the Node.js options. */
 export async function startMachine(
   options: MachineOptions,
   execArgv: readonly string[] = process.execArgv,
@@ -32,13 +32,13 @@ export async function startMachine(
   return child;
 }
 
-/** Resolves at the next thing that it says. */
+/** Resolves at the child's next IPC message. Rejects if the child exits first. */
 export function said(child: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
-    const ended = (): void => reject(new Error("a machine's process ended"));
-    child.once("exit", ended);
+    const onExit = (): void => reject(new Error("a replica's process exited"));
+    child.once("exit", onExit);
     child.once("message", () => {
-      child.off("exit", ended);
+      child.off("exit", onExit);
       resolve();
     });
   });

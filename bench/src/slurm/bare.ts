@@ -1,20 +1,20 @@
 import type { Machine } from "@cluster-os/lab";
 
-/** slurmctld without anything of Cluster-OS around it, as a unit of systemd. */
+/** The systemd unit that runs slurmctld without Cluster-OS. */
 const BARE_UNIT = "bench-slurmctld.service";
 export const AGENT_UNIT = "cluster-os-node-agent.service";
 export const KEPT_UNIT = "cluster-os-slurmctld.service";
 
-/** node-agent takes a machine without it for one that has no SLURM, leaves all of it alone, and does everything else. */
+/** Without this binary, node-agent assumes that SLURM is not installed. It then ignores SLURM but keeps doing everything else. */
 const FENCER = "/usr/lib/cluster-os/bin/fencer";
 
-/** It takes itself for the host of its configuration, which every machine knows by that name. */
+/** slurmctld must have the hostname in its configuration, which every node resolves to the controller. */
 const AS_SLURMCTL = [
   "hostname slurmctl",
   "exec setpriv --reuid=slurm --regid=slurm --clear-groups /usr/sbin/slurmctld -D -f /var/lib/slurm/controller/slurm.conf",
 ].join(" && ");
 
-/** slurmctld as its unit has it, on the same machine, of the same state; nobody keeps a copy, and nobody has to vouch. */
+/** Restarts slurmctld with its usual settings, machine and state, but without replication or the fencing lease. */
 export async function goBare(machines: readonly Machine[], controller: Machine): Promise<void> {
   for (const machine of machines) {
     await machine.run(["mv", FENCER, `${FENCER}.away`]);

@@ -2,14 +2,14 @@ import { percentile } from "../latencies.ts";
 
 import type { Acknowledged } from "./power-cut.ts";
 
-/** One loss of the controller's machine, in milliseconds since its power was cut. */
+/** The timings of one controller failover, in milliseconds since the power cut. */
 export interface Failover extends Acknowledged {
-  /** When slurmctld was started on another machine; where one ran there already, it was not. */
+  /** When slurmctld started on another machine. Absent if a backup was already running. */
   readonly startedMs?: number;
 }
 
-/** What was lost; how often; medians and the longest, in seconds. */
-export function failoverRow(lost: string, failovers: readonly Failover[]): readonly string[] {
+/** Formats a row: the failed node, the number of runs, and the medians and maximums in seconds. */
+export function failoverRow(failedNode: string, failovers: readonly Failover[]): readonly string[] {
   const cell = (of: (failover: Failover) => number | undefined, share: number): string => {
     const sorted = failovers
       .map(of)
@@ -18,7 +18,7 @@ export function failoverRow(lost: string, failovers: readonly Failover[]): reado
     return sorted.length === 0 ? "" : (percentile(sorted, share) / 1000).toFixed(1);
   };
   return [
-    lost,
+    failedNode,
     String(failovers.length),
     cell(({ startedMs }) => startedMs, 0.5),
     cell(({ newMs }) => newMs, 0.5),

@@ -3,7 +3,7 @@ import type { ClusterNodeObject, SlurmClusterObject } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
 import { execa } from "execa";
 
-/** SLURM on machines of a lab, as a user and as an administrator see it. */
+/** Inspects and configures the SLURM cluster in a lab. */
 export class SlurmLab {
   readonly #lab: Lab;
 
@@ -31,7 +31,7 @@ export class SlurmLab {
     return this.#find((await this.cluster()).status?.activeController?.node, "the controller");
   }
 
-  /** A machine with this role, and the node that it is. */
+  /** Finds a node with this role, and its machine. */
   async machineOfRole(
     role: "server" | "worker",
   ): Promise<{ readonly node: string; readonly machine: Machine }> {
@@ -68,24 +68,26 @@ export class SlurmLab {
     await this.#kubectl("patch", "slurmcluster", "default", "--type=merge", `--patch=${patch}`);
   }
 
-  /** When the running slurmctld was started, in milliseconds since the kernel began, of which machines of the lab have one. */
+  /**
+   * Returns the start time of the running slurmctld, in milliseconds since boot. Lab machines share the host's kernel and clock.
+   */
   async slurmctldStartedAtMs(): Promise<number> {
     for (const machine of await this.#lab.machines()) {
-      // Without power it answers nothing; and slurmctld has children that bear its name.
+      // exec throws on a powered-off machine. --oldest skips slurmctld's children, which have the same name.
       const found = await machine.exec(["pgrep", "--oldest", "--exact", "slurmctld"]).catch(() => undefined);
       if (found?.exitCode !== 0) continue;
       const stat = await machine.run(["cat", `/proc/${found.stdout.trim()}/stat`]);
       // Field 22 of proc_pid_stat(5), in ticks of 10 ms; the name, field 2, may have spaces.
       return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19]) * 10;
     }
-    throw new Error("slurmctld runs nowhere");
+    throw new Error("slurmctld is not running on any machine");
   }
 
   async #kubectlJson<T>(...args: readonly string[]): Promise<T> {
     return JSON.parse(await this.#kubectl(...args, "--output=json")) as T;
   }
 
-  /** On the first machine that answers: a machine without power does not, nor does a worker. */
+  /** Runs kubectl on the first machine on which it succeeds. It fails on workers and on powered-off machines. */
   async #kubectl(...args: readonly string[]): Promise<string> {
     let problem: unknown = new Error("the lab has no machine");
     for (const machine of await this.#lab.machines()) {

@@ -8,102 +8,109 @@ import { failoverRow, type Failover } from "./failover.ts";
 import { cutPower } from "./power-cut.ts";
 import { cancelAll, submitHeld } from "./submit.ts";
 
-/** slurm.conf(5): how long the second controller waits for the first one's answer. */
+/** The default SlurmctldTimeout (slurm.conf(5)): how long the backup controller waits for the primary to respond. */
 export const DEFAULT_TIMEOUT_S = 120;
 
-const WELL_MS = 2 * 60_000;
+const RECOVERY_TIMEOUT_MS = 2 * 60_000;
 const MACHINES = 4;
 
 /**
- * SLURM as its manual makes it highly available (slurm.conf(5), SlurmctldHost): a second controller on another machine, and a folder
- * that both see, which stands for a file server that never fails. The first controller's machine loses its power in each run.
- * Machines of the lab with Debian's packages and nothing of Cluster-OS.
+ * Measures SLURM's native high availability (slurm.conf(5), SlurmctldHost): a backup controller on another machine, and a shared
+ * directory that stands in for an infallible file server. Each run cuts the primary's power. The machines have Debian's packages
+ * and no Cluster-OS.
  */
 export async function measureNative(
   name: string,
   timeoutS: number,
   runs: number,
 ): Promise<readonly string[]> {
-  const sharedFolder = await mkdtemp(join(tmpdir(), "slurm-state-"));
-  await chmod(sharedFolder, 0o755);
+  const sharedDirectory = await mkdtemp(join(tmpdir(), "slurm-state-"));
+  await chmod(sharedDirectory, 0o755);
   const lab = new Lab({ name });
   try {
-    const machines = await boot(lab, sharedFolder);
+    const machines = await boot(lab, sharedDirectory);
     const munge = randomBytes(128);
-    for (const machine of machines) await giveFiles(machine, machines, munge, timeoutS);
-    for (const machine of machines.slice(0, 1)) await makeFolder(machine, "/mnt/shared/state", "slurm");
+    for (const machine of machines) await writeConfiguration(machine, machines, munge, timeoutS);
+    for (const machine of machines.slice(0, 1)) await createDirectory(machine, "/mnt/shared/state", "slurm");
     for (const machine of machines) await startSlurm(machine);
     const failovers: Failover[] = [];
     for (let run = 1; run <= runs; run += 1) {
-      const failover = await loseFirst(machines, timeoutS);
+      const failover = await failPrimary(machines, timeoutS);
       console.error(`native, ${timeoutS} s, ${run} of ${runs}: ${JSON.stringify(failover)}`);
       failovers.push(failover);
     }
     return failoverRow(`the first of two native controllers, SlurmctldTimeout=${timeoutS}`, failovers);
   } finally {
     await lab.down();
-    await rm(sharedFolder, { recursive: true });
+    await rm(sharedDirectory, { recursive: true });
   }
 }
 
-async function boot(lab: Lab, sharedFolder: string): Promise<readonly Machine[]> {
+async function boot(lab: Lab, sharedDirectory: string): Promise<readonly Machine[]> {
   await lab.down();
   const artifacts = await findArtifacts(join(import.meta.dirname, "../../.."), process.env);
-  if (artifacts.driver !== "nspawn") throw new Error("emulated machines share no folder");
-  const machines = await lab.up({ ...artifacts, debs: [], sharedFolder, nodes: MACHINES, config: "" });
+  if (artifacts.driver !== "nspawn")
+    throw new Error("the native benchmark needs nspawn machines, which can share a directory");
+  const machines = await lab.up({
+    ...artifacts,
+    debs: [],
+    sharedFolder: sharedDirectory,
+    nodes: MACHINES,
+    config: "",
+  });
   await Promise.all(machines.map((machine) => machine.waitBooted()));
   return machines;
 }
 
-async function loseFirst(machines: readonly Machine[], timeoutS: number): Promise<Failover> {
-  const [first, , user] = machines;
-  if (first === undefined || user === undefined) throw new Error("the lab has too few machines");
+async function failPrimary(machines: readonly Machine[], timeoutS: number): Promise<Failover> {
+  const [primary, , user] = machines;
+  if (primary === undefined || user === undefined) throw new Error("the lab has too few machines");
   await waitFor(async () => (await areBothUp(user)) && submitHeld(user), {
-    what: "both controllers, of which the first one acts",
-    timeoutMs: WELL_MS + timeoutS * 1000,
+    what: "both controllers to be up, with the primary active",
+    timeoutMs: RECOVERY_TIMEOUT_MS + timeoutS * 1000,
     everyMs: 1000,
   });
-  const timeoutMs = WELL_MS + 4 * timeoutS * 1000;
+  const timeoutMs = RECOVERY_TIMEOUT_MS + 4 * timeoutS * 1000;
   const { newMs, repeatedMs } = await cutPower({
-    machine: first,
+    machine: primary,
     submit: () => submitHeld(user),
     timeoutMs,
   });
   await cancelAll(user);
-  await first.start();
-  await first.waitBooted();
-  await startSlurm(first);
+  await primary.start();
+  await primary.waitBooted();
+  await startSlurm(primary);
   return { newMs, repeatedMs };
 }
 
-/** The first one acts wherever it is up: the second one gives way to it. */
+/** Reports whether both controllers are up. The primary is then active, because the backup yields to it. */
 async function areBothUp(machine: Machine): Promise<boolean> {
   const { stdout } = await machine.exec(["scontrol", "ping"]);
   return /n1 is UP/.test(stdout) && /n2 is UP/.test(stdout);
 }
 
-async function giveFiles(
+async function writeConfiguration(
   machine: Machine,
   machines: readonly Machine[],
   munge: Uint8Array,
   timeoutS: number,
 ): Promise<void> {
   const hosts = machines.map(({ number }) => `${addressOf(number)} n${number}\n`).join("");
-  // slurmd asks for the name of 0.0.0.0 at its start.
+  // slurmd does a reverse lookup of 0.0.0.0 at startup.
   await write(machine, "/etc/hosts", `127.0.0.1 localhost\n0.0.0.0 anyaddr\n${hosts}`);
   await write(machine, "/etc/hostname", `n${machine.number}\n`);
   await write(machine, "/etc/slurm/slurm.conf", slurmConf(machines.length, timeoutS));
   await write(machine, "/etc/slurm/cgroup.conf", "CgroupPlugin=disabled\n");
-  // The lab's tree comes without folders for logs.
-  await makeFolder(machine, "/var/log/munge", "munge");
+  // The lab's Debian tree has no log directories.
+  await createDirectory(machine, "/var/log/munge", "munge");
   await write(machine, "/etc/munge/munge.key", munge, { owner: "munge", mode: "400" });
 }
 
-async function makeFolder(machine: Machine, path: string, owner: string): Promise<void> {
+async function createDirectory(machine: Machine, path: string, owner: string): Promise<void> {
   await machine.run(["install", "-d", "-m", "700", "-o", owner, "-g", owner, path]);
 }
 
-/** The file is there with its owner and mode before it has its content. */
+/** Writes a file, setting its owner and mode before its content. */
 async function write(
   machine: Machine,
   path: string,
@@ -114,7 +121,7 @@ async function write(
   await machine.run(["dd", "status=none", `of=${path}`], { stdin: Buffer.from(content) });
 }
 
-/** After each boot: a machine of the lab has no address of its own. */
+/** Configures the network and starts SLURM. Call it after every boot, because a lab machine has no persistent address. */
 async function startSlurm(machine: Machine): Promise<void> {
   await machine.run(["hostname", `n${machine.number}`]);
   await machine.run(["ip", "address", "replace", `${addressOf(machine.number)}/24`, "dev", "eth0"]);
@@ -123,7 +130,7 @@ async function startSlurm(machine: Machine): Promise<void> {
   await machine.run(["systemctl", "restart", "slurmd"]);
 }
 
-/** What is not about two controllers is as slurm-operator renders it. */
+/** Renders slurm.conf. Apart from the two controllers, the settings match those of slurm-operator. */
 function slurmConf(machines: number, timeoutS: number): string {
   return [
     "ClusterName=native",

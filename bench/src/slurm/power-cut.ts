@@ -3,20 +3,20 @@ import { delay, waitFor } from "@cluster-os/std/drivers";
 
 /** When jobs were acknowledged, in milliseconds since the power was cut. */
 export interface Acknowledged {
-  /** Of those that were submitted anew each second, as many users would. */
+  /** With a new submission every second, as from many users. */
   readonly newMs: number;
-  /** Of those that were submitted one after the other, as one user would: SLURM's programs ask a lost controller for long. */
+  /** With sequential retries, as from one user. SLURM's clients keep trying a failed controller for a long time. */
   readonly repeatedMs: number;
 }
 
 export interface PowerCut {
   readonly machine: Machine;
-  /** Submits a job elsewhere; says whether it was acknowledged. */
+  /** Submits a job on another machine, and returns whether it was acknowledged. */
   readonly submit: () => Promise<boolean>;
   readonly timeoutMs: number;
 }
 
-/** Cuts a machine's power and submits jobs until one is acknowledged in each manner. `cutAt` is of {@link monotonicMs}. */
+/** Cuts a machine's power and submits jobs in both ways until each succeeds. `cutAt` comes from {@link monotonicMs}. */
 export async function cutPower(cut: PowerCut): Promise<Acknowledged & { readonly cutAt: number }> {
   const cutAt = monotonicMs();
   await cut.machine.kill();
@@ -29,7 +29,9 @@ export async function cutPower(cut: PowerCut): Promise<Acknowledged & { readonly
   return { cutAt, newMs, repeatedMs };
 }
 
-/** Begins one each second until one is acknowledged: those that began too early wait for long, and keep no later one. */
+/**
+ * Starts a submission every second until one is acknowledged. Early attempts hang for a long time, but do not block later ones.
+ */
 async function firstOfMany({ submit, timeoutMs }: PowerCut, cutAt: number): Promise<number> {
   const tries: Promise<number>[] = [];
   for (;;) {
@@ -41,13 +43,13 @@ async function firstOfMany({ submit, timeoutMs }: PowerCut, cutAt: number): Prom
   }
 }
 
-/** When it was acknowledged; rejects where it was not. */
+/** Submits a job and returns the milliseconds since `cutAt`. Rejects if the job is not acknowledged. */
 async function acknowledgedMs(submit: PowerCut["submit"], cutAt: number): Promise<number> {
   if (await submit()) return monotonicMs() - cutAt;
   throw new Error("not acknowledged");
 }
 
-/** Of the clock that machines of the lab share with this host. */
+/** Reads the monotonic clock, which lab machines share with the host. */
 function monotonicMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }

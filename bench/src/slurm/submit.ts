@@ -1,6 +1,6 @@
 import type { Machine } from "@cluster-os/lab";
 
-/** Whether SLURM took a job on `machine`. It is held: what is measured is not how soon it runs. */
+/** Submits a job on `machine`, and returns whether SLURM accepted it. The job is held, because only submission is measured. */
 export async function submitHeld(machine: Machine): Promise<boolean> {
   const { exitCode } = await machine.exec(["sbatch", "--parsable", "--hold", "--chdir=/tmp", "--wrap=true"]);
   return exitCode === 0;

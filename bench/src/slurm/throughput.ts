@@ -2,29 +2,33 @@ import type { Machine } from "@cluster-os/lab";
 import { waitFor } from "@cluster-os/std/drivers";
 import { cancelAll } from "./submit.ts";
 
-/** Commands at a time: more than the processors of the lab's host, as many users would have. */
+/** The number of concurrent commands. It exceeds the host's CPU count, to simulate many users. */
 export const MANY_AT_A_TIME = 8;
-const ENDED_MS = 15 * 60_000;
-/** slurm.conf(5), MaxJobCount: whoever submits more waits until SLURM forgets those that ended, five minutes later (MinJobAge). */
-const MOST_JOBS = 10_000;
+const FINISH_TIMEOUT_MS = 15 * 60_000;
+/** MaxJobCount (slurm.conf(5)). Further submissions wait until SLURM purges finished jobs, after five minutes (MinJobAge). */
+const MAX_JOB_COUNT = 10_000;
 
-/** Jobs acknowledged in a second, when so many are submitted by commands on `machine`, `atATime` of them. They are held, and cancelled after. */
-export async function submissionsPerSecond(machine: Machine, jobs: number, atATime: number): Promise<number> {
+/** Measures submissions per second, with `concurrency` commands at a time. The jobs are held, and cancelled afterwards. */
+export async function submissionsPerSecond(
+  machine: Machine,
+  jobs: number,
+  concurrency: number,
+): Promise<number> {
   const submit = ["sbatch", "--hold", "--quiet", "--chdir=/tmp", "--job-name={}", "--wrap=true"];
   const numbers = Array.from({ length: jobs }, (_, at) => `${at + 1}\n`).join("");
-  const began = performance.now();
-  await machine.run(["xargs", `--max-procs=${atATime}`, "-I{}", ...submit], {
+  const startedAt = performance.now();
+  await machine.run(["xargs", `--max-procs=${concurrency}`, "-I{}", ...submit], {
     stdin: Buffer.from(numbers),
   });
-  const seconds = (performance.now() - began) / 1000;
+  const seconds = (performance.now() - startedAt) / 1000;
   await cancelAll(machine);
-  await allEnded(machine);
+  await waitUntilQueueEmpty(machine);
   return jobs / seconds;
 }
 
-/** Jobs that are through in a second, when so many that do nothing are submitted at once. */
+/** Measures completed jobs per second, for an array of empty jobs. */
 export async function jobsPerSecond(machine: Machine, jobs: number): Promise<number> {
-  const began = performance.now();
+  const startedAt = performance.now();
   await machine.run([
     "sbatch",
     "--quiet",
@@ -33,23 +37,23 @@ export async function jobsPerSecond(machine: Machine, jobs: number): Promise<num
     `--array=1-${jobs}`,
     "--wrap=true",
   ]);
-  await allEnded(machine);
-  return jobs / ((performance.now() - began) / 1000);
+  await waitUntilQueueEmpty(machine);
+  return jobs / ((performance.now() - startedAt) / 1000);
 }
 
-/** Resolves once SLURM has forgotten enough jobs to take so many more. */
+/** Waits until SLURM has purged enough finished jobs to accept `jobs` more. */
 export async function roomFor(machine: Machine, jobs: number): Promise<void> {
   const hasRoom = async (): Promise<boolean> => {
     const known = await machine.run(["squeue", "--noheader", "--array", "--states=all", "--format=%i"]);
-    return known.split("\n").length + jobs < MOST_JOBS;
+    return known.split("\n").length + jobs < MAX_JOB_COUNT;
   };
-  await waitFor(hasRoom, { what: `room for ${jobs} jobs`, timeoutMs: ENDED_MS, everyMs: 5000 });
+  await waitFor(hasRoom, { what: `room for ${jobs} jobs`, timeoutMs: FINISH_TIMEOUT_MS, everyMs: 5000 });
 }
 
-async function allEnded(machine: Machine): Promise<void> {
+async function waitUntilQueueEmpty(machine: Machine): Promise<void> {
   const isEmpty = async (): Promise<boolean> => {
     const { exitCode, stdout } = await machine.exec(["squeue", "--noheader"]);
     return exitCode === 0 && stdout.trim() === "";
   };
-  await waitFor(isEmpty, { what: "the end of all jobs", timeoutMs: ENDED_MS, everyMs: 250 });
+  await waitFor(isEmpty, { what: "all jobs to finish", timeoutMs: FINISH_TIMEOUT_MS, everyMs: 250 });
 }

@@ -42,11 +42,11 @@ export async function waitUntilHealthy(lab: Lab): Promise<readonly Machine[]> {
   const isHealthy = async (): Promise<boolean> => {
     const reports = await Promise.all(machines.map(reportOf));
     const ceph = reports.find(({ cluster }) => cluster)?.cluster;
-    const isWhole = ceph?.redundant === true && ceph.replicas === 3 && ceph.quorum.length === 3;
-    const canLoseOne = isWhole && ceph.osds.every(({ up, okToStop }) => up && okToStop);
+    const isRedundant = ceph?.redundant === true && ceph.replicas === 3 && ceph.quorum.length === 3;
+    const canLoseOne = isRedundant && ceph.osds.every(({ up, okToStop }) => up && okToStop);
     return canLoseOne && (await Promise.all(machines.map(canWrite))).every(Boolean);
   };
-  await waitFor(isHealthy, { what: "three copies and three monitors", ...WAIT });
+  await waitFor(isHealthy, { what: "three replicas and three monitors", ...WAIT });
   return machines;
 }
 
