@@ -27,7 +27,7 @@ export interface JupyterContext {
   readonly events: EventRecorder;
   /** Creates another informer and adds it to the manager. The operator needs `list` and `watch` on the resource. */
   readonly watch: <T extends KubeObject>(resource: Resource<T>, options?: WatchOptions<T>) => Informer<T>;
-  /** Creates a controller and adds it to the manager. `timeoutMs` (default 30 s) is multiplied by `patience`. */
+  /** Creates a controller and adds it to the manager. `timeoutMs` (default 30 s) is multiplied by the timeout scale. */
   readonly addController: (
     name: string,
     reconcile: ControllerOptions["reconcile"],
@@ -36,6 +36,6 @@ export interface JupyterContext {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
-  /** How many times slower than usual the machines are. */
+  /** How many times slower than usual the nodes are. */
   readonly patience: number;
 }

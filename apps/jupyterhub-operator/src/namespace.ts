@@ -10,7 +10,7 @@ import { RESOURCES, when, type AnyObject, type KubeClient } from "@cluster-os/ku
 const RBAC = "rbac.authorization.k8s.io";
 
 /**
- * Creates the namespace jupyterhub, and the operator's rights in it. Returns false, and changes nothing, if another
+ * Creates the namespace jupyterhub, and the operator's permissions in it. Returns false, and changes nothing, if another
  * application created that namespace.
  */
 export async function claimNamespace(client: KubeClient, signal: AbortSignal): Promise<boolean> {

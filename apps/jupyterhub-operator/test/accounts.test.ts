@@ -106,13 +106,13 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     return token;
   }
 
-  it("answers only the hub, and only with a token for this service", async () => {
+  it("serves only the hub, and only with a token for this service", async () => {
     expect(await statusOf("GET /setup")).to.equal(200);
     for (const token of ["other", "hub-for-kubernetes", "invalid", ""])
       expect(await statusOf("GET /setup", undefined, { token }), token).to.equal(403);
   });
 
-  it("refuses bad requests without quoting them", async () => {
+  it("rejects bad requests without quoting them", async () => {
     for (const [body, status] of [
       ['{"password": secret', 400],
       [{ name: ["secret"], password: "secret" }, 400],
@@ -125,7 +125,7 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     }
   });
 
-  it("logs in enabled users only, and does not tell which exist", async () => {
+  it("logs in enabled users only, and does not reveal which exist", async () => {
     for (const name of ["ada", "constructor"]) addUser(name, { fullName: "Ada" });
     addUser("bob", { disabled: true });
     const hash = btoa(hashSync(PASSWORD, 4));
@@ -219,7 +219,7 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     expect(log.join()).not.to.include(token);
   });
 
-  it("refuses a link that expired, or whose user was disabled or replaced", async () => {
+  it("rejects a link that expired, or whose user was disabled or replaced", async () => {
     const use = (token: string) => statusOf("POST /password", { token, password: PASSWORD });
     expect(await use(linkFor(addUser("bob", { disabled: true })))).to.equal(409);
     const old = linkFor(addUser("ada"));

@@ -60,7 +60,7 @@ describe("the Helm chart jupyterhub", function () {
     });
   });
 
-  it("gives the hub more time on slow machines", () => {
+  it("gives the hub more time on slow nodes", () => {
     const container = rendered.pod("hub")?.containers[0];
     expect(container?.env).to.deep.include({ name: "CLUSTER_OS_PATIENCE", value: "1.5" });
     expect(container?.startupProbe).to.include({ periodSeconds: 2, timeoutSeconds: 15 });
@@ -88,7 +88,7 @@ describe("the Helm chart jupyterhub", function () {
     });
   });
 
-  it("says where the tags are if they are missing", async () => {
+  it("reports where the tags are if they are missing", async () => {
     expect(await render({}).then(() => "", String)).to.contain("jupyter-package.json");
   });
 });

@@ -75,7 +75,7 @@ describe("the next step of the release", () => {
     });
   }
 
-  it("retries an installation for ever, and an upgrade twice", () => {
+  it("retries an installation forever, and an upgrade twice", () => {
     expect([1, 2, 5000].map((count) => retryDelayMs(count, false))).to.deep.equal([15_000, 30_000, 600_000]);
     expect([1, 2, 3].map((count) => retryDelayMs(count, true))).to.deep.equal([
       600_000,
@@ -151,7 +151,7 @@ describe("Ready", () => {
     });
   }
 
-  it("says why a pod does not start", () => {
+  it("reports why a pod does not start", () => {
     const pod = (component: string, status: object): Pod => ({
       apiVersion: "v1",
       kind: "Pod",
@@ -180,7 +180,7 @@ describe("the JupyterHub", () => {
     expect(findUse([hub({}, JUPYTERHUB_DEFAULTS, 2)])).to.contain("changed spec");
   });
 
-  it("refuses a field of the other spawner", () => {
+  it("rejects a field of the other spawner", () => {
     const profiles = [{ name: "a", spawner: "slurm", image: "x" }];
     expect(JupyterHubSpec.safeParse({ profiles }).error?.message).to.contain(
       "image needs the spawner kubernetes",

@@ -41,12 +41,12 @@ describe("the release, with helm and a real API server", function () {
   const ending = new AbortController();
   let api: ApiServer;
   let admin: KubeClient;
-  let folder: string | undefined;
+  let directory: string | undefined;
   let rollouts: Promise<void> | undefined;
   let stopOperator = (): Promise<void> => Promise.resolve();
 
   async function startOperator(timeoutMs = 240_000): Promise<void> {
-    const kubeconfig = join(folder ?? "", "kubeconfig");
+    const kubeconfig = join(directory ?? "", "kubeconfig");
     const client = new KubeClient(await connectByKubeconfig(kubeconfig));
     const record = (message: string, fields?: LogFields) =>
       void logged.push(`${message} ${JSON.stringify(fields)}`);
@@ -73,7 +73,7 @@ describe("the release, with helm and a real API server", function () {
     addReleaseController(context, {
       installation,
       helm: new Helm(installation, kubeconfig),
-      // No hub runs here. This server answers with an error.
+      // No hub runs here. This server responds with an error.
       hub: new HubApi(context, api.url.replace("https:", "http:")),
       pods: context.watch(PODS, { selection: { namespace } }),
       timeoutMs,
@@ -136,8 +136,8 @@ describe("the release, with helm and a real API server", function () {
       clusters: [{ name: "test", cluster: { server, "certificate-authority-data": btoa(ca) } }],
       users: [{ name: "test", user }],
     };
-    folder = await mkdtemp(join(tmpdir(), "jupyterhub-operator-"));
-    await writeFile(join(folder, "kubeconfig"), JSON.stringify(config), { mode: 0o600 });
+    directory = await mkdtemp(join(tmpdir(), "jupyterhub-operator-"));
+    await writeFile(join(directory, "kubeconfig"), JSON.stringify(config), { mode: 0o600 });
     rollouts = (async () => {
       while (!ending.signal.aborted) await Promise.allSettled([rollOut(), delay(1000)]);
     })();
@@ -149,11 +149,11 @@ describe("the release, with helm and a real API server", function () {
     await Promise.all([stopOperator(), rollouts]);
     admin?.[Symbol.dispose]();
     await api?.[Symbol.asyncDispose]();
-    if (folder) await rm(folder, { recursive: true });
+    if (directory) await rm(directory, { recursive: true });
   });
 
-  async function until<T>(what: string, look: () => Promise<T | undefined | false>): Promise<T> {
-    return waitFor(look, { what, timeoutMs: 240_000, everyMs: 500 }).catch(async (cause: unknown) => {
+  async function until<T>(what: string, check: () => Promise<T | undefined | false>): Promise<T> {
+    return waitFor(check, { what, timeoutMs: 240_000, everyMs: 500 }).catch(async (cause: unknown) => {
       const status = (await admin.find(JUPYTER_HUBS, HUB))?.status;
       return expect.fail(`${String(cause)}\n${JSON.stringify(status)}\n${logged.slice(-10).join("\n")}`);
     });
@@ -265,7 +265,7 @@ describe("the release, with helm and a real API server", function () {
       await startOperator();
     });
 
-    it("reports values that the chart refuses", async () => {
+    it("reports values that the chart rejects", async () => {
       await edit({ values: { hub: { image: { tag: "other" }, replcas: 2 } } });
       expect(await reaches("Released", "ReleaseFailed")).to.contain("replcas");
       await edit({ values: { hub: { replcas: null } } });
@@ -288,7 +288,7 @@ describe("the release, with helm and a real API server", function () {
       expect(await secret()).to.deep.equal(firstSecret);
     });
 
-    it("was never refused", () => {
+    it("was never denied a request", () => {
       expect(logged.filter((line) => /forbidden|denied/i.test(line))).to.deep.equal([]);
     });
   });

@@ -15,7 +15,7 @@ interface TokenReview {
   };
 }
 
-/** Accepts only the hub's service account, with a token that was made for this service. */
+/** Accepts only the hub's service account, with a token that was issued for this service. */
 export class CallerCheck {
   readonly #client: Pick<KubeClient, "request" | "patience">;
   readonly #clock: Clock;

@@ -9,7 +9,7 @@ export interface Rate {
 const MAX_KEYS = 20_000;
 const MAX_KNOWN_CLIENTS = 8;
 
-/** A token bucket per key. Refused attempts cost nothing, so no wait is longer than `everyMs`. */
+/** A token bucket per key. Rejected attempts cost nothing, so no wait is longer than `everyMs`. */
 export class Buckets {
   readonly #rate: Rate;
   /** When each bucket is full again, least recently charged first. */

@@ -16,7 +16,7 @@ import { admit, Buckets, LoginLimits, SECRET_RATE } from "./limits.ts";
 import { Refusal, tooManyAttempts } from "./refusal.ts";
 import type { AccountStore } from "./store.ts";
 
-/** Compared when there is no hash, so that the time of the answer does not tell which users exist. */
+/** Compared when there is no hash, so that the response time does not reveal which users exist. */
 const NO_HASH = `$2b$${PASSWORD_COST}$${".".repeat(53)}`;
 /** bcrypt ignores anything longer. */
 const MAX_PASSWORD_BYTES = 72;

@@ -1,4 +1,4 @@
-/** An HTTP error whose message is shown to the person in the browser. */
+/** An HTTP error whose message is shown to the user in the browser. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
   readonly status: number;

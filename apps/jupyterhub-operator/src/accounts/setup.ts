@@ -93,7 +93,7 @@ export class Setup {
     try {
       await store.createUser(wanted);
     } catch (error) {
-      // If the user was created after all, the restored code is refused and withdrawn.
+      // If the user was created after all, the restored code is rejected and withdrawn.
       await this.#swap(undefined, code);
       throw error;
     }

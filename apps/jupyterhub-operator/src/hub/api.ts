@@ -33,7 +33,7 @@ interface Progress {
   readonly message?: string;
 }
 
-/** The hub answered with an error. The message is its own. */
+/** The hub responded with an error. The message is its own. */
 export class HubError extends Error {
   override readonly name = "HubError";
 }
@@ -73,7 +73,7 @@ export class HubApi {
     await this.#call("DELETE", pathOf(server), signal, { body, tolerate: [400, 404] });
   }
 
-  /** Starts a real server and waits until it answers. Throws a {@link HubError} with the reason if it does not. */
+  /** Starts a real server and waits until it responds. Throws a {@link HubError} with the reason if it does not. */
   async startTrial(user: string, profile: string, signal: AbortSignal): Promise<void> {
     const path = pathOf({ user, name: TRIAL_SERVER });
     const timeoutMs = SPAWN_TIMEOUT_MS;

@@ -79,7 +79,7 @@ export function summarizeError(stderr: string): string {
   return `${error.slice(0, MAX_ERROR_LENGTH / 2)} … ${error.slice(-MAX_ERROR_LENGTH / 2)}`;
 }
 
-/** JSON is YAML, except that YAML refuses or folds these characters unless they are escaped. */
+/** JSON is YAML, except that YAML rejects or folds these characters unless they are escaped. */
 export function asYaml(values: Values): string {
   return JSON.stringify(values).replaceAll(
     /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g,

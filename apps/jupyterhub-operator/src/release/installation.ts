@@ -22,13 +22,13 @@ export async function readInstallation(
   }
   const { HELM: helm = "/usr/bin/helm", CHART: chart = "/usr/lib/cluster-os/charts/jupyterhub" } =
     environment;
-  return { helm, chart, chartDigest: await digestOfFolder(chart), notebookImage, operatorImage };
+  return { helm, chart, chartDigest: await digestOfDirectory(chart), notebookImage, operatorImage };
 }
 
-async function digestOfFolder(folder: string): Promise<string> {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+async function digestOfDirectory(directory: string): Promise<string> {
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   const paths = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   const hash = createHash("sha256");
-  for (const path of paths.sort()) hash.update(`${relative(folder, path)}\0`).update(await readFile(path));
+  for (const path of paths.sort()) hash.update(`${relative(directory, path)}\0`).update(await readFile(path));
   return hash.digest("hex");
 }

@@ -5,7 +5,7 @@ import type { ObjectMeta } from "@cluster-os/kube";
 /** The label of a revision that the operator released. A rollback copies it. */
 export const DIGEST_LABEL = "cluster-os.dev/digest";
 
-/** Each attempt to upgrade takes a running hub down, so it is not repeated for ever. */
+/** Each attempt to upgrade takes a running hub down, so it is not repeated forever. */
 const MAX_UPGRADE_ATTEMPTS = 3;
 
 export type ReleaseRecord = NonNullable<JupyterHubStatus["release"]>;

@@ -58,7 +58,7 @@ export interface ReleaseParts {
   readonly helm: Helm;
   readonly hub: HubApi;
   readonly pods: Informer<Pod>;
-  /** How long Helm waits for the pods, before `patience`. */
+  /** How long Helm waits for the pods, before the timeout scale is applied. */
   readonly timeoutMs?: number;
 }
 
@@ -190,7 +190,7 @@ class ReleaseReconciler {
       if (isChanged || object.metadata.deletionTimestamp !== undefined) outdated.abort();
     };
     const stopWatchingSpec = jupyterHubs.store.onChange(({ object }) => abortIfOutdated(object));
-    // Helm only says that it timed out, and its rollback removes the pod that says why.
+    // Helm reports only a timeout, and its rollback removes the pod that shows the cause.
     const waitMs = timeoutMs * patience;
     let problem: string | undefined;
     const sampler = setTimeout(() => (problem = podProblem(pods.store.list())), waitMs * 0.95);

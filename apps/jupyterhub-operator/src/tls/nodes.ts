@@ -44,7 +44,7 @@ export function certifiedAddresses(nodes: readonly DoorNode[]): readonly string[
   return [...new Set(addresses)].slice(0, MAX_ADDRESSES);
 }
 
-/** Readiness decides who is listed but not the order, so the name stays with a node whose kubelet restarts. */
+/** Readiness decides which nodes are listed but not the order, so the name stays with a node whose kubelet restarts. */
 export function chooseAnnouncers(nodes: readonly DoorNode[]): FrontDoorSpec["announcers"] {
   return nodes
     .filter(({ frontDoor }) => frontDoor === "Serving")

@@ -59,7 +59,7 @@ export class FrontDoorReconciler implements FrontDoorReporter {
   async #publish(hub: JupyterHubObject, signal: AbortSignal): Promise<FrontDoorReport> {
     const { client, clusterNodes, clock, logger } = this.#context;
     const tls = hub.spec?.tls;
-    // The operator has no rights in the hub's namespace until it has prepared the first release.
+    // The operator has no permissions in the hub's namespace until it has prepared the first release.
     const forbidden = when(({ isForbidden }) => isForbidden, undefined);
     const [authority, secret, siteSecret, service] = await Promise.all([
       this.#authority(signal),

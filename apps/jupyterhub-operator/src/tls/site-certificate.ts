@@ -16,7 +16,7 @@ export interface SiteCertificate {
   readonly expiresAt: Date;
 }
 
-/** Checks what browsers and haproxy would refuse, except for trust in the issuer. */
+/** Checks what browsers and haproxy would reject, except for trust in the issuer. */
 export function checkSiteCertificate(
   pair: CertifiedKey,
   hostname: string,

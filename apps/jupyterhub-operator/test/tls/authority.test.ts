@@ -16,8 +16,11 @@ import {
 const authority = createAuthority();
 const NOW = Date.now();
 
-/** What a TLS client that trusts only the CA says of a server on loopback with this certificate. */
-async function verdictOn({ certificate: cert, key }: CertifiedKey, servername: string): Promise<string> {
+/** Serves this certificate on loopback, and returns the handshake result of a client that trusts only the CA. */
+async function handshakeResult(
+  { certificate: cert, key }: CertifiedKey,
+  servername: string,
+): Promise<string> {
   const server = createServer({ cert, key }, (socket) => socket.on("error", () => {})).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
@@ -41,23 +44,23 @@ describe("the cluster's CA", function () {
     expect(addresses.filter(isCertifiable)).to.deep.equal(addresses);
     const leaf = renewCertificate(authority, undefined, addresses, NOW);
     for (const name of ["cluster-os.local", "localhost"])
-      expect(await verdictOn(leaf, name)).to.equal("trusted");
+      expect(await handshakeResult(leaf, name)).to.equal("trusted");
   });
 
   for (const host of ["example.org", "printer.local", "evilcluster-os.local"])
     it(`is not trusted for ${host}`, async () => {
       const leaf = issueCertificate(authority, { hosts: [host], addresses: [] }, NOW);
-      expect(await verdictOn(leaf, host)).to.match(/permitted subtree violation/);
+      expect(await handshakeResult(leaf, host)).to.match(/permitted subtree violation/);
     });
 
   for (const address of ["203.0.113.5", "172.32.0.1", "2001:db8::1"])
     it(`is not trusted for ${address}`, async () => {
       expect(isCertifiable(address)).to.equal(false);
       const leaf = issueCertificate(authority, { hosts: ["cluster-os.local"], addresses: [address] }, NOW);
-      expect(await verdictOn(leaf, "cluster-os.local")).to.match(/permitted subtree violation/);
+      expect(await handshakeResult(leaf, "cluster-os.local")).to.match(/permitted subtree violation/);
     });
 
-  it("is told from a damaged one", () => {
+  it("is distinguished from a damaged one", () => {
     expect(isAuthority(authority)).to.equal(true);
     expect(isAuthority({ ...authority, key: createAuthority().key })).to.equal(false);
     expect(isAuthority({ certificate: "", key: "" })).to.equal(false);
