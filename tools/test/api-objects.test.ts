@@ -54,7 +54,7 @@ describe("objects of libs/api on a real API server", function () {
     lastTransitionTime: "2026-01-01T00:00:00Z",
   });
 
-  it("the definition is established without a warning of its schema", async () => {
+  it("the CRD is established with a structural schema", async () => {
     const { stdout } = await api.kubectl([
       "get",
       "crd/clusternodes.cluster-os.dev",
@@ -64,7 +64,7 @@ describe("objects of libs/api on a real API server", function () {
     expect(stdout).to.contain("Established=True").and.not.contain("NonStructuralSchema");
   });
 
-  it("what a former SLURM controller told goes with its next report, an empty list too", async () => {
+  it("a former SLURM controller's next report removes its old fields, including an empty list", async () => {
     const controller = { epoch: 1, running: true, jobs: { running: 0, pending: 0 }, drains: [] };
     const agent = asAgent("n-b");
     done(await applyStatus("n-b", { slurm: { controller } }, agent, "cluster-os-node-agent"));
@@ -129,34 +129,34 @@ describe("objects of libs/api on a real API server", function () {
     expect(found).to.deep.equal({ MeshConnected: "False", Ready: "True" });
   });
 
-  it("a node ID neither changes nor goes away", async () => {
+  it("a node ID cannot be changed or removed", async () => {
     const changed = await applyStatus("n-a", { nodeID: KEY_B }, asServer, "cluster-os-node-agent");
     expect(changed.stderr).to.contain("nodeID never changes");
     const removed = await applyStatus("n-a", {}, asServer, "cluster-os-node-agent");
     expect(removed.stderr).to.contain("nodeID stays once it is set");
   });
 
-  it("a node-agent cannot write its own Ready", async () => {
-    // The API server learns of a policy a moment after it was made.
+  it("a node-agent cannot write its own Ready condition", async () => {
+    // The API server enforces a policy shortly after it is created.
     await waitFor(
       async () => {
-        const refused = await applyStatus(
+        const result = await applyStatus(
           "n-b",
           { conditions: [condition("Ready")] },
           asAgent("n-b"),
           "cluster-os-node-agent",
         );
-        return refused.stderr.includes("node-agent may not write the condition Ready");
+        return result.stderr.includes("node-agent may not write the condition Ready");
       },
-      { what: "the refusal", timeoutMs: 30_000 },
+      { what: "the policy to take effect", timeoutMs: 30_000 },
     );
-    const taken = await applyStatus(
+    const takeover = await applyStatus(
       "n-a",
       { nodeID: KEY_A, conditions: [condition("Ready", "False")] },
       asAgent("n-a"),
       "cluster-os-node-agent",
     );
-    expect(taken.stderr).to.contain("node-agent may not write the condition Ready");
+    expect(takeover.stderr).to.contain("node-agent may not write the condition Ready");
     done(
       await applyStatus(
         "n-b",
@@ -167,7 +167,7 @@ describe("objects of libs/api on a real API server", function () {
     );
   });
 
-  describe("should a role ever give node-agents too much", () => {
+  describe("admission policies, if a role grants node-agents too much", () => {
     const everything = {
       apiVersion: "rbac.authorization.k8s.io/v1",
       kind: "ClusterRoleBinding",
@@ -197,46 +197,46 @@ describe("objects of libs/api on a real API server", function () {
     ];
     const lease = { spec: { holderIdentity: "somebody" } };
     const status = { status: { roles: ["worker"] } };
-    const cases: readonly { name: string; args: readonly string[]; refusal: string | undefined }[] = [
+    const cases: readonly { name: string; args: readonly string[]; rejection: string | undefined }[] = [
       {
-        name: "another's status",
+        name: "another node's status",
         args: patch("clusternodes/n-b", status, "--subresource=status"),
-        refusal: "a node-agent may write only its own ClusterNode",
+        rejection: "a node-agent may write only its own ClusterNode",
       },
       {
         name: "its own spec",
         args: patch("clusternodes/n-a", { spec: { unschedulable: true } }),
-        refusal: "a node-agent may write only the status of its ClusterNode",
+        rejection: "a node-agent may write only the status of its ClusterNode",
       },
       {
-        name: "the deletion of another",
+        name: "the deletion of another node",
         args: ["delete", "clusternode", "n-b", "--dry-run=server"],
-        refusal: "a node-agent may write only its own ClusterNode",
+        rejection: "a node-agent may write only its own ClusterNode",
       },
       {
-        name: "another's Lease",
+        name: "another node's Lease",
         args: patch(`leases/${agentLeaseName("n-b")}`, lease, "-n", NAMESPACE),
-        refusal: "a node-agent may write only its own Lease, and the SLURM controller's",
+        rejection: "a node-agent may write only its own Lease, and the SLURM controller's",
       },
       {
-        name: "a Lease of the system",
+        name: "a Lease in kube-system",
         args: ["create", "-f", "-"],
-        refusal: "a node-agent may write only its own Lease, and the SLURM controller's",
+        rejection: "a node-agent may write only its own Lease, and the SLURM controller's",
       },
       {
         name: "the kubelet's Lease",
         args: patch("leases/n-a", lease, "-n", "kube-node-lease"),
-        refusal: "a node-agent may write only its own Lease, and the SLURM controller's",
+        rejection: "a node-agent may write only its own Lease, and the SLURM controller's",
       },
       {
         name: "its own status",
         args: patch("clusternodes/n-a", status, "--subresource=status"),
-        refusal: undefined,
+        rejection: undefined,
       },
       {
         name: "its own Lease",
         args: patch(`leases/${agentLeaseName("n-a")}`, lease, "-n", NAMESPACE),
-        refusal: undefined,
+        rejection: undefined,
       },
     ];
     const input = {
@@ -244,35 +244,35 @@ describe("objects of libs/api on a real API server", function () {
       kind: "Lease",
       metadata: { name: "kube-scheduler", namespace: "kube-system" },
     };
-    for (const { name, args, refusal } of cases) {
-      it(`it is ${refusal === undefined ? "taken" : "refused"}: ${name}`, async () => {
+    for (const { name, args, rejection } of cases) {
+      it(`${rejection === undefined ? "allow" : "deny"} ${name}`, async () => {
         const { isDone, stderr } = await api.kubectl(args, {
           ...asAgent("n-a"),
           ...(args[0] === "create" && { input }),
         });
-        expect(isDone, stderr).to.equal(refusal === undefined);
-        if (refusal !== undefined) expect(stderr).to.contain(refusal);
+        expect(isDone, stderr).to.equal(rejection === undefined);
+        if (rejection !== undefined) expect(stderr).to.contain(rejection);
       });
     }
   });
 
-  const specs: readonly { name: string; spec: object; refusal?: string }[] = [
+  const specs: readonly { name: string; spec: object; rejection?: string }[] = [
     { name: "a rack and a zone", spec: { labels: { "topology.kubernetes.io/zone": "hall-2", rack: "" } } },
-    { name: "a label with a bad name", spec: { labels: { "-rack": "7" } }, refusal: "a label's name has" },
+    { name: "a label with a bad name", spec: { labels: { "-rack": "7" } }, rejection: "a label's name has" },
     {
       name: "a label with a bad value",
       spec: { labels: { rack: "number seven" } },
-      refusal: "spec.labels.rack",
+      rejection: "spec.labels.rack",
     },
     {
       name: "a role as a label",
       spec: { labels: { "node-role.kubernetes.io/boss": "" } },
-      refusal: "are written by the system",
+      rejection: "are written by the system",
     },
     {
-      name: "a label of ours",
+      name: "a reserved cluster-os.dev label",
       spec: { labels: { "cluster-os.dev/index": "1" } },
-      refusal: "are written by the system",
+      rejection: "are written by the system",
     },
     {
       name: "two effects of one taint",
@@ -291,27 +291,27 @@ describe("objects of libs/api on a real API server", function () {
           { key: "gpu", value: "no", effect: "NoSchedule" },
         ],
       },
-      refusal: "Duplicate value",
+      rejection: "Duplicate value",
     },
     {
-      name: "a taint of Kubernetes' own",
+      name: "a taint that Kubernetes reserves",
       spec: { taints: [{ key: "node.kubernetes.io/not-ready", effect: "NoSchedule" }] },
-      refusal: "use unschedulable",
+      rejection: "use unschedulable",
     },
     {
-      name: "an effect there is not",
+      name: "an unknown effect",
       spec: { taints: [{ key: "gpu", effect: "NoWay" }] },
-      refusal: 'Unsupported value: "NoWay"',
+      rejection: 'Unsupported value: "NoWay"',
     },
-    { name: "65 labels", spec: { labels: manyLabels(65) }, refusal: "must have at most 64 items" },
+    { name: "65 labels", spec: { labels: manyLabels(65) }, rejection: "must have at most 64 items" },
     { name: "64 labels", spec: { labels: manyLabels(64) } },
   ];
-  for (const { name, spec, refusal } of specs) {
-    it(`a spec with ${name} is ${refusal === undefined ? "taken" : "refused"}`, async () => {
+  for (const { name, spec, rejection } of specs) {
+    it(`a spec with ${name} is ${rejection === undefined ? "accepted" : "rejected"}`, async () => {
       const input = { ...clusterNodeObject("n-spec"), spec };
       const { isDone, stderr } = await api.kubectl(["create", "--dry-run=server", "-f", "-"], { input });
-      expect(isDone, stderr).to.equal(refusal === undefined);
-      if (refusal !== undefined) expect(stderr).to.contain(refusal);
+      expect(isDone, stderr).to.equal(rejection === undefined);
+      if (rejection !== undefined) expect(stderr).to.contain(rejection);
     });
   }
 
@@ -339,10 +339,10 @@ describe("objects of libs/api on a real API server", function () {
       namespace: NAMESPACE,
       allowed: false,
     },
-    { name: "makes leases", args: ["create", "leases"], namespace: NAMESPACE, allowed: false },
+    { name: "creates leases", args: ["create", "leases"], namespace: NAMESPACE, allowed: false },
     { name: "reads secrets", args: ["get", "secrets"], namespace: NAMESPACE, allowed: false },
     {
-      name: "reads secrets of the system",
+      name: "reads secrets in kube-system",
       args: ["get", "secrets"],
       namespace: "kube-system",
       allowed: false,
@@ -367,10 +367,18 @@ describe("objects of libs/api on a real API server", function () {
     { name: "grants more than it has", args: ["escalate", "clusterroles"], allowed: false },
     { name: "binds any role", args: ["bind", "clusterroles/cluster-admin"], allowed: false },
     { name: "reads secrets", args: ["get", "secrets", "-n", "kube-system"], allowed: false },
-    { name: "deletes nodes of Kubernetes", args: ["delete", "nodes"], allowed: false },
-    { name: "tells of nodes", args: ["create", "events.events.k8s.io", "-n", "default"], allowed: true },
-    { name: "tells of pods", args: ["create", "events.events.k8s.io", "-n", "kube-system"], allowed: false },
-    { name: "makes pods", args: ["create", "pods", "-n", "default"], allowed: false },
+    { name: "deletes Kubernetes Nodes", args: ["delete", "nodes"], allowed: false },
+    {
+      name: "creates events for nodes",
+      args: ["create", "events.events.k8s.io", "-n", "default"],
+      allowed: true,
+    },
+    {
+      name: "creates events in kube-system",
+      args: ["create", "events.events.k8s.io", "-n", "kube-system"],
+      allowed: false,
+    },
+    { name: "creates pods", args: ["create", "pods", "-n", "default"], allowed: false },
   ];
   for (const { name, args, allowed } of serverCases) {
     it(`a server's bootstrap ${allowed ? "" : "never "}${name}`, async () => {
@@ -383,7 +391,7 @@ describe("objects of libs/api on a real API server", function () {
     ["kubernetes.io/kube-apiserver-client", true],
     ["kubernetes.io/kube-apiserver-client-kubelet", false],
   ] as const) {
-    it(`a server's bootstrap ${allowed ? "has" : "never has"} certificates of ${signer} signed`, async () => {
+    it(`a server's bootstrap ${allowed ? "may" : "may not"} approve certificates for ${signer}`, async () => {
       const name = signer.replace("kubernetes.io/", "test-");
       const newKey = [
         "-newkey",
@@ -411,7 +419,7 @@ describe("objects of libs/api on a real API server", function () {
     });
   }
 
-  it("an index goes to one node, and stays with it", async () => {
+  it("an index is allocated to one node and cannot be reassigned", async () => {
     const take = (key: string) =>
       api.kubectl(["create", "-f", "-"], { ...asServer, input: nodeIndexObject(7, key) });
     done(await take(KEY_A));
@@ -430,7 +438,7 @@ describe("objects of libs/api on a real API server", function () {
     expect(stderr).to.contain("attempting to grant RBAC permissions not currently held");
   });
 
-  it("deleting a node's objects ends its agent's rights", async () => {
+  it("deleting a node's objects revokes its agent's permissions", async () => {
     for (const object of [...agentAccessObjects("n-b")].reverse()) {
       done(await api.kubectl(["delete", "-f", "-"], { ...asServer, input: object }));
     }
@@ -438,7 +446,7 @@ describe("objects of libs/api on a real API server", function () {
       async () =>
         (await api.kubectl(["auth", "can-i", "get", "clusternodes/n-b"], asAgent("n-b"))).stdout.trim() ===
         "no",
-      { what: "the end of its rights", timeoutMs: 10_000 },
+      { what: "its permissions to be revoked", timeoutMs: 10_000 },
     );
   });
 });

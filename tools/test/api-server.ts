@@ -1,6 +1,6 @@
 /**
- * A real Kubernetes API server with an etcd of its own, for tests: no nodes, no controllers, gone at the end. It runs from
- * the binary that tools/kube/build.sh builds.
+ * A temporary Kubernetes API server with its own etcd, for tests. It has no nodes and no controllers. It runs from the binary
+ * that tools/kube/build.sh builds.
  */
 import { generateKeyPairSync } from "node:crypto";
 import { access, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
@@ -13,14 +13,14 @@ import { waitFor } from "@cluster-os/std/drivers";
 const BUILD_SCRIPT = resolve(import.meta.dirname, "../kube/build.sh");
 const ADMIN_TOKEN = "administrator";
 
-/** Where Kubernetes' binary is, or what a person must do to have it. */
+/** Returns the path of the Kubernetes binary, or a message that explains how to build it. */
 export async function findHyperkube(): Promise<{ readonly path: string } | { readonly missing: string }> {
   const path = process.env["HYPERKUBE"] ?? (await execa(BUILD_SCRIPT, ["--path"])).stdout;
-  const isThere = await access(path).then(
+  const exists = await access(path).then(
     () => true,
     () => false,
   );
-  return isThere
+  return exists
     ? { path }
     : { missing: `no Kubernetes at ${path}; run tools/kube/build.sh, or set HYPERKUBE` };
 }
@@ -28,12 +28,13 @@ export async function findHyperkube(): Promise<{ readonly path: string } | { rea
 export interface KubectlOptions {
   /** An object, or several, for `-f -`. */
   readonly input?: unknown;
-  /** Acts as this user and these groups, as its authorised impersonator does. */
+  /** The user and groups to impersonate. */
   readonly user?: string;
   readonly groups?: readonly string[];
 }
 
 export interface KubectlResult {
+  /** Whether kubectl succeeded. */
   readonly isDone: boolean;
   readonly stdout: string;
   readonly stderr: string;
@@ -45,32 +46,32 @@ export interface ApiServer extends AsyncDisposable {
   /** The key that signs the tokens of ServiceAccounts. */
   readonly tokenKeyPem: string;
   readonly kubectl: (args: readonly string[], options?: KubectlOptions) => Promise<KubectlResult>;
-  /** Signs a certificate request as the cluster's own signer would, for so many seconds. */
+  /** Signs a client certificate request as the cluster's signer would, valid for `seconds`. */
   readonly signClient: (csrPem: string, seconds: number) => Promise<string>;
-  /** Stops or continues the API server process: an API that hangs. */
+  /** Suspends and resumes the API server process, to simulate a hung API. */
   readonly freeze: () => void;
   readonly thaw: () => void;
 }
 
 /** Starts etcd and an API server on free ports of 127.0.0.1. Takes about four seconds. */
 export async function startApiServer(hyperkube: string): Promise<ApiServer> {
-  const folder = await mkdtemp(join(tmpdir(), "api-server-"));
-  for (const name of ["etcd", "kube-apiserver", "kubectl"]) await symlink(hyperkube, join(folder, name));
-  await makeKeys(folder);
+  const directory = await mkdtemp(join(tmpdir(), "api-server-"));
+  for (const name of ["etcd", "kube-apiserver", "kubectl"]) await symlink(hyperkube, join(directory, name));
+  await generateKeys(directory);
   const [etcdPort, peerPort, port] = await freePorts(3);
   const children = [
-    startEtcd(folder, etcdPort as number, peerPort as number),
-    startServer(folder, etcdPort as number, port as number),
+    startEtcd(directory, etcdPort as number, peerPort as number),
+    startServer(directory, etcdPort as number, port as number),
   ];
   const dispose = async (): Promise<void> => {
     for (const child of children) child.kill("SIGKILL");
     await Promise.allSettled(children);
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   };
   const url = `https://127.0.0.1:${port}`;
-  const kubeconfig = join(folder, "admin.kubeconfig");
-  await writeFile(kubeconfig, JSON.stringify(adminKubeconfig(url, folder)), { mode: 0o600 });
-  const kubectl = kubectlOf(folder, kubeconfig);
+  const kubeconfig = join(directory, "admin.kubeconfig");
+  await writeFile(kubeconfig, JSON.stringify(adminKubeconfig(url, directory)), { mode: 0o600 });
+  const kubectl = kubectlOf(directory, kubeconfig);
   const stop = new AbortController();
   try {
     const isReady = waitFor(async () => (await kubectl(["get", "--raw", "/readyz"])).isDone, {
@@ -79,34 +80,34 @@ export async function startApiServer(hyperkube: string): Promise<ApiServer> {
       everyMs: 200,
       signal: stop.signal,
     });
-    const ended = Promise.race(children).then((child) => {
-      throw new Error(`${child.command} ended`);
+    const exited = Promise.race(children).then((child) => {
+      throw new Error(`${child.command} exited`);
     });
-    await Promise.race([isReady, ended]);
+    await Promise.race([isReady, exited]);
   } catch (cause) {
     stop.abort();
-    const log = await readFile(join(folder, "kube-apiserver.log"), "utf8").catch(() => "");
+    const log = await readFile(join(directory, "kube-apiserver.log"), "utf8").catch(() => "");
     await dispose();
     throw new Error(`the API server did not start:\n${log.slice(-2000)}`, { cause });
   }
   return {
     url,
-    caPem: await readFile(join(folder, "ca.crt"), "utf8"),
-    tokenKeyPem: await readFile(join(folder, "service-accounts.key"), "utf8"),
+    caPem: await readFile(join(directory, "ca.crt"), "utf8"),
+    tokenKeyPem: await readFile(join(directory, "service-accounts.key"), "utf8"),
     kubectl,
-    signClient: (csrPem, seconds) => signClient(folder, csrPem, seconds),
+    signClient: (csrPem, seconds) => signClient(directory, csrPem, seconds),
     freeze: () => void children[1]?.kill("SIGSTOP"),
     thaw: () => void children[1]?.kill("SIGCONT"),
     [Symbol.asyncDispose]: dispose,
   };
 }
 
-function startEtcd(folder: string, port: number, peerPort: number) {
+function startEtcd(directory: string, port: number, peerPort: number) {
   const client = `http://127.0.0.1:${port}`;
   const peer = `http://127.0.0.1:${peerPort}`;
-  return start(folder, "etcd", {
+  return start(directory, "etcd", {
     name: "test",
-    "data-dir": join(folder, "etcd-data"),
+    "data-dir": join(directory, "etcd-data"),
     "listen-client-urls": client,
     "advertise-client-urls": client,
     "listen-peer-urls": peer,
@@ -117,9 +118,9 @@ function startEtcd(folder: string, port: number, peerPort: number) {
   });
 }
 
-function startServer(folder: string, etcdPort: number, port: number) {
-  const file = (name: string): string => join(folder, name);
-  return start(folder, "kube-apiserver", {
+function startServer(directory: string, etcdPort: number, port: number) {
+  const file = (name: string): string => join(directory, name);
+  return start(directory, "kube-apiserver", {
     "etcd-servers": `http://127.0.0.1:${etcdPort}`,
     "secure-port": String(port),
     "bind-address": "127.0.0.1",
@@ -136,19 +137,19 @@ function startServer(folder: string, etcdPort: number, port: number) {
     "service-account-issuer": "https://kubernetes.default.svc",
     "service-account-key-file": file("service-accounts.key"),
     "service-account-signing-key-file": file("service-accounts.key"),
-    // Needs a controller that is not here.
+    // This plugin needs the service account controller, which does not run here.
     "disable-admission-plugins": "ServiceAccount",
   });
 }
 
-function start(folder: string, name: string, flags: Readonly<Record<string, string>>) {
+function start(directory: string, name: string, flags: Readonly<Record<string, string>>) {
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
-  const log = { file: join(folder, `${name}.log`) };
-  // Killed at the end on purpose, so its end is never an error.
-  return execa(join(folder, name), args, { stdin: "ignore", stdout: log, stderr: log, reject: false });
+  const log = { file: join(directory, `${name}.log`) };
+  // Disposal kills the process, so its exit is not an error.
+  return execa(join(directory, name), args, { stdin: "ignore", stdout: log, stderr: log, reject: false });
 }
 
-function kubectlOf(folder: string, kubeconfig: string) {
+function kubectlOf(directory: string, kubeconfig: string) {
   return async (args: readonly string[], options: KubectlOptions = {}): Promise<KubectlResult> => {
     const as =
       options.user === undefined
@@ -158,32 +159,32 @@ function kubectlOf(folder: string, kubeconfig: string) {
     const objects = Array.isArray(input)
       ? { apiVersion: "v1", kind: "List", items: input as unknown[] }
       : input;
-    const result = await execa(join(folder, "kubectl"), [`--kubeconfig=${kubeconfig}`, ...as, ...args], {
+    const result = await execa(join(directory, "kubectl"), [`--kubeconfig=${kubeconfig}`, ...as, ...args], {
       reject: false,
-      // `delete` waits for finalizers, for ever if nobody is there to take them off.
+      // `delete` waits for finalizers, and hangs if no controller removes them.
       timeout: 60_000,
-      env: { KUBECACHEDIR: join(folder, "kubectl-cache") },
+      env: { KUBECACHEDIR: join(directory, "kubectl-cache") },
       ...(input === undefined ? { stdin: "ignore" as const } : { input: JSON.stringify(objects) }),
     });
     return { isDone: !result.failed, stdout: String(result.stdout), stderr: String(result.stderr) };
   };
 }
 
-function adminKubeconfig(url: string, folder: string) {
+function adminKubeconfig(url: string, directory: string) {
   const name = "test";
   return {
     apiVersion: "v1",
     kind: "Config",
-    clusters: [{ name, cluster: { server: url, "certificate-authority": join(folder, "ca.crt") } }],
+    clusters: [{ name, cluster: { server: url, "certificate-authority": join(directory, "ca.crt") } }],
     users: [{ name, user: { token: ADMIN_TOKEN } }],
     contexts: [{ name, context: { cluster: name, user: name } }],
     "current-context": name,
   };
 }
 
-async function makeKeys(folder: string): Promise<void> {
-  await mkdir(join(folder, "certificates"));
-  const openssl = (...args: string[]) => execa("openssl", args, { cwd: folder });
+async function generateKeys(directory: string): Promise<void> {
+  await mkdir(join(directory, "certificates"));
+  const openssl = (...args: string[]) => execa("openssl", args, { cwd: directory });
   const newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
   await openssl(
     "req",
@@ -209,7 +210,7 @@ async function makeKeys(folder: string): Promise<void> {
     "/CN=kube-apiserver",
   );
   await writeFile(
-    join(folder, "server.ext"),
+    join(directory, "server.ext"),
     "subjectAltName=IP:127.0.0.1,DNS:localhost,DNS:kubernetes.default.svc\nextendedKeyUsage=serverAuth\n",
   );
   const sign = ["-CA", "ca.crt", "-CAkey", "ca.key", "-CAcreateserial"];
@@ -229,13 +230,13 @@ async function makeKeys(folder: string): Promise<void> {
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const mode = { mode: 0o600 };
   await writeFile(
-    join(folder, "service-accounts.key"),
+    join(directory, "service-accounts.key"),
     privateKey.export({ type: "sec1", format: "pem" }),
     mode,
   );
-  await writeFile(join(folder, "tokens.csv"), `${ADMIN_TOKEN},admin,admin,system:masters\n`, mode);
-  await writeFile(join(folder, "signer.cnf"), SIGNER);
-  await writeFile(join(folder, "signed.txt"), "");
+  await writeFile(join(directory, "tokens.csv"), `${ADMIN_TOKEN},admin,admin,system:masters\n`, mode);
+  await writeFile(join(directory, "signer.cnf"), SIGNER);
+  await writeFile(join(directory, "signed.txt"), "");
 }
 
 const SIGNER = `
@@ -259,17 +260,17 @@ commonName = supplied
 extendedKeyUsage = clientAuth
 `;
 
-async function signClient(folder: string, csrPem: string, seconds: number): Promise<string> {
+async function signClient(directory: string, csrPem: string, seconds: number): Promise<string> {
   const at = (ms: number): string => `${new Date(ms).toISOString().replace(/[-:T]|\.\d+Z/g, "")}Z`;
   const now = Date.now();
-  // Kubernetes' signer, too, dates a certificate back for clocks that are behind.
+  // Backdate the certificate to tolerate clock skew, as Kubernetes' signer does.
   const dates = ["-startdate", at(now - 300_000), "-enddate", at(now + seconds * 1000)];
-  await writeFile(join(folder, "client.csr"), csrPem);
+  await writeFile(join(directory, "client.csr"), csrPem);
   const args = ["ca", "-batch", "-notext", "-config", "signer.cnf", "-in", "client.csr", ...dates];
-  return (await execa("openssl", args, { cwd: folder })).stdout;
+  return (await execa("openssl", args, { cwd: directory })).stdout;
 }
 
-/** Ports that were free a moment ago. */
+/** Returns ports that were free a moment ago. */
 async function freePorts(count: number): Promise<readonly number[]> {
   const servers = await Promise.all(
     Array.from({ length: count }, () => {

@@ -8,7 +8,7 @@ import { staticFilesOf } from "../deb/static-files.ts";
 import { unitsOf } from "../deb/units.ts";
 
 const DRIVERS = join(REPOSITORY, "libs/kubernetes/src/drivers");
-/** By which Debian package a machine has what is not the package's own. */
+/** The Debian package that provides each external program. */
 const DEBIAN: Readonly<Record<string, string>> = {
   cp: "coreutils",
   sync: "coreutils",
@@ -21,8 +21,8 @@ const DEBIAN: Readonly<Record<string, string>> = {
 };
 const ESSENTIAL = ["coreutils", "mount", "systemd"];
 
-describe("programs that the driver of Kubernetes calls by name", () => {
-  it("are there on a machine: the package's own, or of a package it depends on", async () => {
+describe("programs that the Kubernetes driver calls by name", () => {
+  it("are in the package or in one of its dependencies", async () => {
     const called = new Set<string>();
     for (const name of (await readdir(DRIVERS, { recursive: true })).filter((one) =>
       /^(?!k3s\/).*\.ts$/.test(one),
@@ -72,7 +72,7 @@ describe("programs that cluster-os-image calls by name", () => {
     return texts.flatMap((text) => [...text.matchAll(pattern)].map(([, program = ""]) => program));
   }
 
-  it("are its own, or in a package that it depends on", async () => {
+  it("are in the package or in one of its dependencies", async () => {
     const { entries } = await unitsOf("cluster-os-image");
     const units = entries.map((entry) => `infra/systemd/${entry}`);
     const inCode = /(?:\b(?:run|tryRun)\(|execFile\)\(|runLocked\(\s*\w+,\s*\[)\s*"([\w.-]+)"/g;

@@ -67,14 +67,14 @@ describe("the Helm chart cluster-os", function () {
     expect(stdout).to.contain("0 chart(s) failed");
   });
 
-  it("is rendered as it was reviewed", async () => {
+  it("matches the golden file", async () => {
     const golden = join(import.meta.dirname, "golden/chart.yaml");
     const text = await renderChart({ image: IMAGE });
     if (process.env["UPDATE_GOLDEN"]) await writeFile(golden, text);
-    expect(text === (await readFile(golden, "utf8")), "UPDATE_GOLDEN=1 writes it anew").to.equal(true);
+    expect(text === (await readFile(golden, "utf8")), "UPDATE_GOLDEN=1 regenerates the file").to.equal(true);
   });
 
-  it("two renderings have one digest, another image another", async () => {
+  it("has a stable digest that changes with the image", async () => {
     const digest = async (image: string): Promise<string> =>
       (await renderManifests({ version: "0.2.0", image })).digest;
     expect(await digest(IMAGE))
@@ -82,32 +82,35 @@ describe("the Helm chart cluster-os", function () {
       .and.not.equal(await digest(`${IMAGE}d`));
   });
 
-  const refused: readonly { readonly name: string; readonly values: object; readonly reason: string }[] = [
+  const invalid: readonly { readonly name: string; readonly values: object; readonly reason: string }[] = [
     { name: "no replica", values: { operators: { replicas: 0 } }, reason: "minimum" },
     {
       name: "an operator without limits",
       values: { operators: { resources: { limits: null } } },
       reason: "limits",
     },
-    { name: "a log level there is not", values: { operators: { logLevel: "loud" } }, reason: "logLevel" },
-    { name: "a word that is misspelt", values: { operators: { replica: 2 } }, reason: "replica" },
+    { name: "an unknown log level", values: { operators: { logLevel: "loud" } }, reason: "logLevel" },
+    { name: "a misspelled key", values: { operators: { replica: 2 } }, reason: "replica" },
   ];
-  for (const { name, values, reason } of refused) {
-    it(`refuses values with ${name}`, async () => {
-      const folder = await mkdtemp(join(tmpdir(), "chart-values-"));
+  for (const { name, values, reason } of invalid) {
+    it(`rejects values with ${name}`, async () => {
+      const directory = await mkdtemp(join(tmpdir(), "chart-values-"));
       try {
-        const file = join(folder, "values.json");
+        const file = join(directory, "values.json");
         await writeFile(file, JSON.stringify(values));
-        const error = await renderChart({ image: IMAGE, values: [file] }).then(() => "it was taken", String);
+        const error = await renderChart({ image: IMAGE, values: [file] }).then(
+          () => "the values were accepted",
+          String,
+        );
         expect(error).to.contain("values don't meet the specifications").and.contain(reason);
       } finally {
-        await rm(folder, { recursive: true });
+        await rm(directory, { recursive: true });
       }
     });
   }
 
   for (const name of POD_PROGRAMS) {
-    it(`${name} runs as nobody, on a root it cannot write, with nothing it could use`, () => {
+    it(`${name} runs as non-root, with a read-only root file system and no capabilities`, () => {
       const pod = find("Deployment", name).spec?.template?.spec;
       expect(pod?.serviceAccountName).to.equal(name);
       expect(pod?.securityContext).to.deep.include({
@@ -128,14 +131,14 @@ describe("the Helm chart cluster-os", function () {
       }
     });
 
-    it(`two replicas of ${name} stand on two machines, servers too, before ordinary pods`, () => {
+    it(`two replicas of ${name} run on different nodes, tolerate the control plane and have critical priority`, () => {
       const { spec } = find("Deployment", name);
       expect(spec?.replicas).to.equal(2);
       const pod = spec?.template?.spec;
       expect(pod?.priorityClassName).to.equal("system-cluster-critical");
-      const apart = pod?.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+      const antiAffinity = pod?.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution ?? [];
       expect(
-        apart.map(({ labelSelector }) => labelSelector.matchLabels["app.kubernetes.io/name"]),
+        antiAffinity.map(({ labelSelector }) => labelSelector.matchLabels["app.kubernetes.io/name"]),
       ).to.deep.equal([name]);
       expect(pod?.tolerations.map(({ key }) => key)).to.include("node-role.kubernetes.io/control-plane");
       expect(find("PodDisruptionBudget", name).spec).to.include({ maxUnavailable: 1 });
@@ -158,8 +161,8 @@ describe("the Helm chart cluster-os", function () {
       .split(" ")
       .flatMap((resource) => verbs.split(" ").map((verb) => `${scope}: ${verb} ${resource} ${names}`));
 
-  /** Every right of the operators, one line each: a new one has to be written here, and is seen in a review. */
-  const rights: Readonly<Record<string, readonly string[]>> = {
+  /** Every RBAC permission of each role, listed explicitly so that a new one shows up in review. */
+  const permissions: Readonly<Record<string, readonly string[]>> = {
     "metrics-reader": each("cluster", "get list", "nodes pods"),
     "metrics-server": [
       ...each("cluster", "get", "nodes/metrics"),
@@ -345,8 +348,8 @@ describe("the Helm chart cluster-os", function () {
       ...each("cluster", "get list watch", "replicasets events"),
     ],
   };
-  for (const [name, expected] of Object.entries(rights)) {
-    it(`${name} has these rights and no others`, () => {
+  for (const [name, expected] of Object.entries(permissions)) {
+    it(`${name} has exactly the listed permissions`, () => {
       const lines = objects
         .filter(({ kind, metadata }) => ROLES.includes(kind) && metadata.name === `cluster-os:${name}`)
         .flatMap(({ metadata, rules = [] }) =>
@@ -362,12 +365,12 @@ describe("the Helm chart cluster-os", function () {
     });
   }
 
-  it("grants nothing to anybody else", () => {
+  it("defines no other roles", () => {
     const names = objects.filter(({ kind }) => ROLES.includes(kind)).map(({ metadata }) => metadata.name);
-    expect(new Set(names)).to.have.all.keys(...Object.keys(rights).map((name) => `cluster-os:${name}`));
+    expect(new Set(names)).to.have.all.keys(...Object.keys(permissions).map((name) => `cluster-os:${name}`));
   });
 
-  it("carries the policies that bound them", () => {
+  it("includes the admission policies that restrict those roles", () => {
     const names = objects
       .filter(({ kind }) => kind === "ValidatingAdmissionPolicy")
       .map(({ metadata }) => metadata.name);

@@ -22,14 +22,14 @@ describe("ClusterConfiguration on a real API server", function () {
   const dryRun = (input: object) =>
     api.kubectl(["create", "--dry-run=server", "-o", "json", "-f", "-"], { input });
 
-  it("the definition is established without a warning of its schema", async () => {
+  it("the CRD is established with a structural schema", async () => {
     const path = "jsonpath={range .status.conditions[*]}{.type}={.status}:{.reason} {end}";
     const { stdout } = await api.kubectl(["get", "crd/clusterconfigurations.cluster-os.dev", "-o", path]);
     expect(stdout).to.contain("Established=True").and.not.contain("NonStructuralSchema");
   });
 
   for (const { name, spec, field, reason } of INVALID_CONFIGURATIONS) {
-    it(`refuses ${name}, and says where and why`, async () => {
+    it(`rejects ${name}, with the field and the reason`, async () => {
       const { isDone, stderr } = await dryRun({ ...clusterConfigurationObject(settingsOfFile({})), spec });
       expect(isDone).to.equal(false);
       expect(stderr).to.contain(`spec.${field}: `).and.contain(reason);
@@ -37,7 +37,7 @@ describe("ClusterConfiguration on a real API server", function () {
   }
 
   for (const [entry, isValid] of OPEN_PORT_ENTRIES) {
-    it(`${isValid ? "accepts" : "refuses"} ${entry} in openPorts`, async () => {
+    it(`${isValid ? "accepts" : "rejects"} ${entry} in openPorts`, async () => {
       const spec = { openPorts: [entry] };
       const { isDone, stderr } = await dryRun({ ...clusterConfigurationObject(settingsOfFile({})), spec });
       expect(isDone, stderr).to.equal(isValid);
@@ -46,22 +46,22 @@ describe("ClusterConfiguration on a real API server", function () {
     });
   }
 
-  it("refuses a second one by another name", async () => {
+  it("rejects a second object with another name", async () => {
     const object = clusterConfigurationObject(settingsOfFile({}));
     const { isDone, stderr } = await dryRun({ ...object, metadata: { name: "another" } });
     expect(isDone).to.equal(false);
     expect(stderr).to.contain("there is one ClusterConfiguration, and its name is cluster");
   });
 
-  it("the API server fills in what zod fills in", async () => {
+  it("the API server applies the same defaults as zod", async () => {
     const { spec: _, ...bare } = clusterConfigurationObject(settingsOfFile({}));
-    const halves = { servers: { thresholds: { five: 5 } } };
+    const partial = { servers: { thresholds: { five: 5 } } };
     const { servers } = CLUSTER_CONFIGURATION_DEFAULTS;
     for (const [input, expected] of [
       [bare, CLUSTER_CONFIGURATION_DEFAULTS],
       [{ ...bare, spec: {} }, CLUSTER_CONFIGURATION_DEFAULTS],
       [
-        { ...bare, spec: halves },
+        { ...bare, spec: partial },
         { ...CLUSTER_CONFIGURATION_DEFAULTS, servers: { ...servers, thresholds: { three: 3, five: 5 } } },
       ],
     ] as const) {
@@ -71,7 +71,7 @@ describe("ClusterConfiguration on a real API server", function () {
     }
   });
 
-  it("a server's bootstrap makes it once, and says how things stand; kubectl get shows it", async () => {
+  it("a server's bootstrap creates it once and reports its status, which kubectl get shows", async () => {
     const input = clusterConfigurationObject(settingsOfFile({ maxServers: 3 }));
     done(await api.kubectl(["create", "-f", "-"], { ...asServer, input }));
     const again = await api.kubectl(["create", "-f", "-"], { ...asServer, input });
@@ -98,14 +98,24 @@ describe("ClusterConfiguration on a real API server", function () {
     expect(row?.at(-1)).to.equal("the right machines serve");
   });
 
-  const rights: readonly { who: string; as: object; args: readonly string[]; allowed: boolean }[] = [
-    { who: "a server's bootstrap", as: asServer, args: ["get", "clusterconfigurations"], allowed: true },
-    { who: "a server's bootstrap", as: asServer, args: ["patch", "clusterconfigurations"], allowed: false },
-    { who: "a server's bootstrap", as: asServer, args: ["delete", "clusterconfigurations"], allowed: false },
-    { who: "node-agent", as: asAgent("n-a"), args: ["patch", "clusterconfigurations"], allowed: false },
+  const permissions: readonly { subject: string; as: object; args: readonly string[]; allowed: boolean }[] = [
+    { subject: "a server's bootstrap", as: asServer, args: ["get", "clusterconfigurations"], allowed: true },
+    {
+      subject: "a server's bootstrap",
+      as: asServer,
+      args: ["patch", "clusterconfigurations"],
+      allowed: false,
+    },
+    {
+      subject: "a server's bootstrap",
+      as: asServer,
+      args: ["delete", "clusterconfigurations"],
+      allowed: false,
+    },
+    { subject: "node-agent", as: asAgent("n-a"), args: ["patch", "clusterconfigurations"], allowed: false },
   ];
-  for (const { who, as, args, allowed } of rights) {
-    it(`${who} ${allowed ? "may" : "may not"} ${args.join(" ")}`, async () => {
+  for (const { subject, as, args, allowed } of permissions) {
+    it(`${subject} ${allowed ? "may" : "may not"} ${args.join(" ")}`, async () => {
       const { stdout } = await api.kubectl(["auth", "can-i", ...args], as);
       expect(stdout.trim()).to.equal(allowed ? "yes" : "no");
     });

@@ -1,4 +1,4 @@
-/** A real API server on which everything is installed that the Debian packages bring, and users of it. */
+/** A real API server with all objects that the Debian packages install, and identities to access it with. */
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,18 +17,19 @@ import { execa } from "execa";
 import { renderManifests } from "../deb/chart.ts";
 import { findHyperkube, startApiServer, type ApiServer, type KubectlResult } from "./api-server.ts";
 
-/** Whom kubectl acts as: bootstrap of a server, and node-agent of a node. */
+/** Identities for kubectl to impersonate: a server's bootstrap, and a node's node-agent. */
 export const asServer = { user: serverUser("n-server"), groups: [SERVERS_GROUP] };
 export const asAgent = (node: string) => ({ user: agentUser(node), groups: [AGENTS_GROUP] });
 
-/** Throws with kubectl's words if it failed. */
+/** Throws kubectl's error output if it failed. */
 export function done({ isDone, stderr }: KubectlResult): void {
   if (!isDone) throw new Error(`kubectl: ${stderr}`);
 }
 
 /**
- * Definitions and rights as bootstrap installs them, and the chart's objects; or why there is none. The objects of `nodes`
- * are made as a server's bootstrap makes them when it admits a machine: its own rights must be enough for that.
+ * Starts an API server with the CRDs and RBAC objects that bootstrap installs, and the chart's objects. Returns `missing` if the
+ * Kubernetes binary is not built. The objects of `nodes` are created as a server's bootstrap, as during node admission, which
+ * checks that its permissions are sufficient.
  */
 export async function startCluster(
   nodes: readonly string[] = [],
@@ -57,22 +58,22 @@ export async function startCluster(
   }
 }
 
-/** What a client of libs/kube takes for a connection. */
+/** The connection settings for a libs/kube client. */
 export interface UserConnection {
   readonly server: string;
   readonly ca: string;
   readonly credentials: { readonly cert: string; readonly key: string };
 }
 
-/** A connection as this user, by a certificate as the cluster's signer gives them. Not of the administrators. */
+/** Returns a connection with a client certificate for `user` in `group`. By default the user is not an administrator. */
 export async function connectAs(
   api: ApiServer,
   user: string,
   group: string = "testers",
 ): Promise<UserConnection> {
-  const folder = await mkdtemp(join(tmpdir(), "named-user-"));
+  const directory = await mkdtemp(join(tmpdir(), "named-user-"));
   try {
-    const key = join(folder, "key.pem");
+    const key = join(directory, "key.pem");
     const request = ["req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
     const { stdout } = await execa("openssl", [
       ...request,
@@ -84,6 +85,6 @@ export async function connectAs(
     const cert = await api.signClient(stdout, 3600);
     return { server: api.url, ca: api.caPem, credentials: { cert, key: await readFile(key, "utf8") } };
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }

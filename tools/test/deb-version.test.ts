@@ -34,7 +34,7 @@ describe("deb: versions", () => {
   const version = async (repository = directory) => (await readVersions(repository)).of("cluster-os");
   const later = (seconds: number) => new Date(FIRST_COMMIT.getTime() + seconds * 1000);
 
-  /** Each text has another length, because Git takes a file of the same size and time as unchanged. */
+  /** Each edit changes the length, because Git treats a file with the same size and mtime as unchanged. */
   async function edit(file: string, seconds: number, text = "x".repeat((edits += 1))): Promise<void> {
     await mkdir(dirname(join(directory, file)), { recursive: true });
     await writeFile(join(directory, file), text);
@@ -56,14 +56,14 @@ describe("deb: versions", () => {
 
   afterEach(() => rm(directory, { recursive: true }));
 
-  it("rise with every commit, also within a second and with a clock that is behind", async () => {
+  it("increase with every commit, even within a second or with a clock that is behind", async () => {
     const first = await version();
     expect(first).to.equal("0.2.0~dev.20260314093000.1");
     const next = [await commit(SOURCE, 0), await commit(SOURCE, 60), await commit(SOURCE, -3600)];
     expectAscending(["0.1.0", first, ...next, "0.2.0"]);
   });
 
-  it("rise with edits, and again when they are committed", async () => {
+  it("increase with edits, and again when they are committed", async () => {
     const versions = [await commit(SOURCE, 0)];
     for (const [at, file] of [SOURCE, SOURCE, "libs/a/src/new.ts"].entries()) {
       await edit(file, at);
@@ -74,7 +74,7 @@ describe("deb: versions", () => {
     expectAscending([...versions, await version()]);
   });
 
-  it("are the release's at its tag, and higher after it", async () => {
+  it("equal the release version at its tag, and are higher after it", async () => {
     const before = await version();
     await git(["tag", "v0.2.0"]);
     expect(await version()).to.equal("0.2.0");

@@ -32,12 +32,12 @@ describe("deb: arguments", () => {
   });
 
   for (const argv of [["nonsense"], ["--nonsense"], ["--out"]]) {
-    it(`refuses ${argv.join(" ")}`, () => expect(() => parse(argv)).to.throw(TypeError));
+    it(`rejects ${argv.join(" ")}`, () => expect(() => parse(argv)).to.throw(TypeError));
   }
 });
 
 describe("deb: packaging scripts", () => {
-  it("get their values, and no value is forgotten", () => {
+  it("have their placeholders filled in, and a missing value is an error", () => {
     expect(fill("Version: @VERSION@ @VERSION@", { VERSION: "1" })).to.equal("Version: 1 1");
     expect(() => fill("for unit in @UNITS@", {})).to.throw("@UNITS@, which has no value");
   });
@@ -57,20 +57,20 @@ describe("deb: packaging scripts", () => {
 });
 
 describe("deb: conffiles", () => {
-  let folder: string;
+  let directory: string;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "deb-test-"));
+    directory = await mkdtemp(join(tmpdir(), "deb-test-"));
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   it("are all files below /etc, and no others", async () => {
-    const root = join(folder, "root");
+    const root = join(directory, "root");
     for (const path of ["etc/ssh/sshd_config.d", "etc/empty", "usr/lib/etc"])
       await mkdir(join(root, path), { recursive: true });
     for (const path of ["etc/ssh/sshd_config.d/60-a.conf", "etc/b", "usr/lib/etc/c"])
       await writeFile(join(root, path), "");
     const name = "cluster-os-slurm";
-    const file = join(folder, "package.deb");
+    const file = join(directory, "package.deb");
     await pack({ name, version: "1", kubernetes: undefined, units: await unitsOf(name), root, file });
     expect(execFileSync("dpkg-deb", ["--info", file, "conffiles"], { encoding: "utf8" })).to.equal(
       "/etc/b\n/etc/ssh/sshd_config.d/60-a.conf\n",
@@ -79,15 +79,15 @@ describe("deb: conffiles", () => {
 });
 
 describe("deb: removal", () => {
-  let folder: string;
+  let directory: string;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "deb-test-"));
+    directory = await mkdtemp(join(tmpdir(), "deb-test-"));
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   it("stops no template unit", async () => {
-    const [name, root] = ["cluster-os-slurm", join(folder, "root")] as const;
-    const file = join(folder, "package.deb");
+    const [name, root] = ["cluster-os-slurm", join(directory, "root")] as const;
+    const file = join(directory, "package.deb");
     await pack({ name, version: "1", kubernetes: undefined, units: await unitsOf(name), root, file });
     const prerm = await readFile(join(root, "DEBIAN/prerm"), "utf8");
     expect(prerm).to.include("cluster-os-completions.socket").and.not.include("@.service");
@@ -99,14 +99,14 @@ describe("deb: removal", () => {
         const postrm = await readFile(join(REPOSITORY, "infra/deb", name, "postrm"), "utf8");
         const confined = fill(postrm, { UNITS: "" }).replaceAll(
           /(?<=[ =])\/(etc|var|run)\//g,
-          `${folder}/$1/`,
+          `${directory}/$1/`,
         );
-        await writeFile(join(folder, "postrm"), confined);
+        await writeFile(join(directory, "postrm"), confined);
         const state = `var/lib/${name}`;
         const script = `mkdir -p ${state}; ${isMounted ? `mount -t tmpfs tmpfs ${state};` : ""}
           mkdir ${state}/.keys; touch ${state}/.keys/one; sh postrm purge; find var/lib -mindepth 1`;
         const left = execFileSync("unshare", ["--mount", "sh", "-ec", script], {
-          cwd: folder,
+          cwd: directory,
           encoding: "utf8",
         });
         expect(left).to.equal(isMounted ? `${state}\n` : "");
@@ -116,7 +116,7 @@ describe("deb: removal", () => {
 describe("deb: units", () => {
   const cases = [
     {
-      name: "the program of Node and the script it runs",
+      name: "the Node.js binary and the script that it runs",
       unit: "[Service]\nExecStart=/usr/lib/cluster-os/bin/node /usr/lib/cluster-os/bootstrap.js --flag\n",
       expected: ["/usr/lib/cluster-os/bin/node", "/usr/lib/cluster-os/bootstrap.js"],
     },
@@ -126,7 +126,7 @@ describe("deb: units", () => {
       expected: ["/usr/lib/cluster-os/libexec/a"],
     },
     {
-      name: "no folders that are arguments, no other lines",
+      name: "no directories in arguments, and no paths on other lines",
       unit: "# /usr/lib/cluster-os/bin/x\nExecStart=/usr/bin/y /usr/lib/cluster-os/images\nDescription=/usr/lib/cluster-os/bin/z\n",
       expected: [],
     },
@@ -136,8 +136,8 @@ describe("deb: units", () => {
   }
 
   it("every unit of infra/systemd is in exactly one package", async () => {
-    const both = await Promise.all(ALL_PACKAGES.map(unitsOf));
-    const packed = both.flatMap((units) => units.entries).sort();
+    const allUnits = await Promise.all(ALL_PACKAGES.map(unitsOf));
+    const packed = allUnits.flatMap((units) => units.entries).sort();
     const present = (await readdir(join(REPOSITORY, "infra/systemd"), { recursive: true }))
       .filter((name) => name.includes(".") && !name.endsWith(".d") && !name.startsWith("libexec/"))
       .sort();
@@ -163,12 +163,12 @@ describe("deb: units", () => {
       expect(entries).to.include.members([...restarted]);
   });
 
-  const settingOf = async (unit: string, name: string, otherwise: number): Promise<number> => {
+  const settingOf = async (unit: string, name: string, fallback: number): Promise<number> => {
     const text = await readFile(join(REPOSITORY, `infra/systemd/${unit}.service`), "utf8");
-    return Number(new RegExp(`^${name}=(.+)$`, "m").exec(text)?.[1] ?? otherwise);
+    return Number(new RegExp(`^${name}=(.+)$`, "m").exec(text)?.[1] ?? fallback);
   };
 
-  it("what keeps slurmctld alive has a lower nice value than slurmctld", async () => {
+  it("the daemons that slurmctld depends on have a lower nice value than slurmctld", async () => {
     const controller = await settingOf("cluster-os-slurmctld", "Nice", 0);
     for (const unit of ["cluster-os-node-agent", "cluster-os-wireguard"])
       expect(await settingOf(unit, "Nice", 0), unit).to.be.below(controller);
@@ -209,44 +209,44 @@ describe("deb: units", () => {
   }
 });
 
-describe("deb: results kept by content", () => {
-  let folder: string;
+describe("deb: the content-addressed cache", () => {
+  let directory: string;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "deb-test-"));
+    directory = await mkdtemp(join(tmpdir(), "deb-test-"));
   });
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
-  it("are made once per key", async () => {
-    let made = 0;
-    const make = async (draft: string): Promise<void> => {
-      made += 1;
-      await writeFile(join(draft, "result"), String(made));
+  it("builds once per key", async () => {
+    let builds = 0;
+    const build = async (draft: string): Promise<void> => {
+      builds += 1;
+      await writeFile(join(draft, "result"), String(builds));
     };
-    for (const key of [keyOf("a"), keyOf("a"), keyOf("b")]) await kept(folder, key, make);
-    expect(await readFile(join(folder, keyOf("a"), "result"), "utf8")).to.equal("1");
-    expect(made).to.equal(2);
+    for (const key of [keyOf("a"), keyOf("a"), keyOf("b")]) await kept(directory, key, build);
+    expect(await readFile(join(directory, keyOf("a"), "result"), "utf8")).to.equal("1");
+    expect(builds).to.equal(2);
   });
 
-  it("leave nothing of an attempt that failed", async () => {
-    const attempt = kept(folder, keyOf("a"), () => Promise.reject(new Error("no space")));
+  it("leaves nothing after a failed build", async () => {
+    const attempt = kept(directory, keyOf("a"), () => Promise.reject(new Error("no space")));
     expect(String(await attempt.catch((error: unknown) => error))).to.include("no space");
-    expect(await readdir(folder)).to.deep.equal([]);
+    expect(await readdir(directory)).to.deep.equal([]);
   });
 
-  it("are found by content, name and permissions, not by where one word ends", async () => {
+  it("derives keys from content, name and permissions, with unambiguous word boundaries", async () => {
     expect(keyOf("ab", "c")).not.to.equal(keyOf("a", "bc"));
-    const file = join(folder, "x/file");
-    await mkdir(join(folder, "x"));
+    const file = join(directory, "x/file");
+    await mkdir(join(directory, "x"));
     await writeFile(file, "content");
-    const before = await keyOfFiles(join(folder, "x"));
+    const before = await keyOfFiles(join(directory, "x"));
     await chmod(file, 0o755);
-    const executable = await keyOfFiles(join(folder, "x"));
+    const executable = await keyOfFiles(join(directory, "x"));
     await writeFile(file, "other");
-    expect(new Set([before, executable, await keyOfFiles(join(folder, "x"))]).size).to.equal(3);
+    expect(new Set([before, executable, await keyOfFiles(join(directory, "x"))]).size).to.equal(3);
   });
 
-  it("are delivered once, and replace other versions of the same package only", async () => {
-    const out = join(folder, "out");
+  it("delivers a package once, and replaces only other versions of the same package", async () => {
+    const out = join(directory, "out");
     await mkdir(out);
     for (const name of ["p_1_amd64.deb", "p-extra_1_amd64.deb"]) await writeFile(join(out, name), "old");
     const file = join(out, "p_2_amd64.deb");

@@ -6,7 +6,7 @@ import { expect } from "chai";
 
 const PROGRAM = join(import.meta.dirname, "../root-tree/forget-old.sh");
 
-describe("trees of earlier recipes", () => {
+describe("cached trees of earlier recipes", () => {
   let cache = "";
   const ages: Readonly<Record<string, number>> = {
     "tree-a": 5,
@@ -25,22 +25,26 @@ describe("trees of earlier recipes", () => {
   });
   afterEach(() => rmSync(cache, { recursive: true }));
 
-  const left = (pattern: string, count: number, ...excepted: readonly string[]): readonly string[] => {
+  const remainingAfter = (
+    pattern: string,
+    count: number,
+    ...excepted: readonly string[]
+  ): readonly string[] => {
     const paths = excepted.map((name) => join(cache, name));
     execFileSync(PROGRAM, [cache, pattern, String(count), ...paths], { stdio: "pipe" });
     return readdirSync(cache).sort();
   };
 
-  it("go, but for the newest, and for those that are named", () => {
-    expect(left("tree-*", 1, "tree-a")).to.deep.equal(["other", "tree-a", "tree-d"]);
+  it("are removed, except for the newest and the named ones", () => {
+    expect(remainingAfter("tree-*", 1, "tree-a")).to.deep.equal(["other", "tree-a", "tree-d"]);
   });
 
-  it("stay as long as they are few", () => {
-    expect(left("tree-*", 4)).to.deep.equal(Object.keys(ages).sort());
+  it("are kept while their number is within the limit", () => {
+    expect(remainingAfter("tree-*", 4)).to.deep.equal(Object.keys(ages).sort());
   });
 
-  it("are none in a cache that is new", () => {
-    expect(left("none-*", 1)).to.deep.equal(Object.keys(ages).sort());
-    expect(left("other", 1, "other")).to.deep.equal(Object.keys(ages).sort());
+  it("are left alone if nothing else matches the pattern", () => {
+    expect(remainingAfter("none-*", 1)).to.deep.equal(Object.keys(ages).sort());
+    expect(remainingAfter("other", 1, "other")).to.deep.equal(Object.keys(ages).sort());
   });
 });

@@ -8,14 +8,14 @@ const root = resolve(import.meta.dirname, "../..");
 
 describe("generated files", () => {
   for (const [path, content] of generatedFiles()) {
-    it(`${path} is what the schemas say`, async () => {
+    it(`${path} is up to date with the schemas`, async () => {
       const found = await readFile(join(root, path), "utf8").catch(() => "");
       expect(found === content, `${path} is stale: run ${GENERATE_COMMAND}`).to.equal(true);
     });
   }
 
-  it("every field of a reference page has a meaning", () => {
-    const silent = [...generatedFiles()]
+  it("every field on a reference page has a description", () => {
+    const undocumented = [...generatedFiles()]
       .filter(([path]) => path.endsWith(".md"))
       .flatMap(([path, content]) =>
         content
@@ -23,10 +23,10 @@ describe("generated files", () => {
           .filter((line) => /^\| `.*\|\s+\|$/.test(line))
           .map((line) => `${path}: ${line}`),
       );
-    expect(silent).to.deep.equal([]);
+    expect(undocumented).to.deep.equal([]);
   });
 
-  it("the definition's YAML is read back as it was", () => {
+  it("the CRD's YAML can be parsed back", () => {
     const text = generatedFiles().get("infra/crds/clusternodes.yaml") ?? "";
     expect((parse(text) as { metadata: { name: string } }).metadata.name).to.equal(
       "clusternodes.cluster-os.dev",

@@ -25,47 +25,47 @@ import { K3S_VERSION, k3sProgram } from "../k3s/program.ts";
 const LIBEXEC = join(REPOSITORY, "infra/systemd/libexec");
 const CHECKSUMS = "sha256sum-amd64.txt";
 const sha256Of = (content: string) => createHash("sha256").update(content).digest("hex");
-let folder: string;
-beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "k3s-test-"))));
-afterEach(() => rm(folder, { recursive: true }));
+let workDirectory: string;
+beforeEach(async () => void (workDirectory = await mkdtemp(join(tmpdir(), "k3s-test-"))));
+afterEach(() => rm(workDirectory, { recursive: true }));
 
-describe("k3s: the program to pack", () => {
+describe("k3s: the binary to package", () => {
   async function program(version: string): Promise<{ readonly path: string; readonly sha256: string }> {
-    const path = join(folder, "k3s");
+    const path = join(workDirectory, "k3s");
     const content = `#!/bin/sh\necho "k3s version ${version} (0123456)"\n`;
     await writeFile(path, content, { mode: 0o755 });
     return { path, sha256: sha256Of(content) };
   }
-  const refusal = (source: Parameters<typeof k3sProgram>[0]): Promise<string> =>
+  const errorOf = (source: Parameters<typeof k3sProgram>[0]): Promise<string> =>
     k3sProgram(source).then(
       () => "none",
       (error: Error) => error.message,
     );
 
-  it("is taken if it is the pinned one", async () => {
+  it("is accepted if it is the pinned version", async () => {
     const source = await program(K3S_VERSION);
     expect(await k3sProgram(source)).to.equal(source.path);
   });
 
-  it("is pinned to what the driver is written for", async () => {
+  it("is pinned to the version that the driver supports", async () => {
     const settings = await readFile(join(REPOSITORY, "libs/kubernetes/src/k3s-settings.ts"), "utf8");
     expect(settings).to.include(`K3S_VERSION = "${K3S_VERSION}"`);
   });
 
   it("is checked against the checksum file beside it", async () => {
     const { path, sha256 } = await program(K3S_VERSION);
-    await writeFile(join(folder, CHECKSUMS), `${sha256}  k3s\n`);
+    await writeFile(join(workDirectory, CHECKSUMS), `${sha256}  k3s\n`);
     expect(await k3sProgram({ path, mirror: "none" })).to.equal(path);
-    expect(await refusal({ path, sha256: "abc" })).to.include("set K3S_SHA256");
-    expect(await refusal({ path: `${path}-missing`, sha256 })).to.include("(K3S_BINARY) does not exist");
+    expect(await errorOf({ path, sha256: "abc" })).to.include("set K3S_SHA256");
+    expect(await errorOf({ path: `${path}-missing`, sha256 })).to.include("(K3S_BINARY) does not exist");
   });
 
-  it("is refused if it is another", async () => {
+  it("is rejected if its checksum, version or mode is wrong", async () => {
     const { path, sha256 } = await program("v1.20.0+k3s1");
-    expect(await refusal({ path, sha256: "0".repeat(64) })).to.include(sha256);
-    expect(await refusal({ path, sha256 })).to.include(`not ${K3S_VERSION}`);
+    expect(await errorOf({ path, sha256: "0".repeat(64) })).to.include(sha256);
+    expect(await errorOf({ path, sha256 })).to.include(`not ${K3S_VERSION}`);
     await chmod(path, 0o644);
-    expect(await refusal({ path, sha256 })).to.include("chmod +x");
+    expect(await errorOf({ path, sha256 })).to.include("chmod +x");
   });
 });
 
@@ -92,7 +92,7 @@ describe("k3s: the download", () => {
       extendEnv: false,
       env: {
         PATH: "/usr/bin:/bin",
-        CLUSTER_OS_CACHE: folder,
+        CLUSTER_OS_CACHE: workDirectory,
         K3S_MIRROR: `http://user:hunter2@127.0.0.1:${(server.address() as AddressInfo).port}`,
       },
     });
@@ -106,16 +106,16 @@ describe("k3s: the download", () => {
     expect((await download()).stderr).to.include(`${path} has the SHA-256`);
   });
 
-  for (const [what, spoil, message, kept] of [
+  for (const [what, corrupt, message, kept] of [
     ["a changed program", () => files.set("k3s", `${PROGRAM}#`), "It is damaged", [CHECKSUMS]],
     ["a login page", () => files.set(CHECKSUMS, "<html>"), "has no checksum", []],
     ["a missing release", () => files.clear(), "set K3S_BINARY", []],
   ] as const) {
     it(`stops at ${what}, and does not cache it`, async () => {
-      spoil();
+      corrupt();
       const { exitCode, stderr } = await download();
       expect(stderr).to.include(message).and.not.include("hunter2");
-      expect([exitCode, await readdir(join(folder, "k3s", K3S_VERSION))]).to.deep.equal([2, kept]);
+      expect([exitCode, await readdir(join(workDirectory, "k3s", K3S_VERSION))]).to.deep.equal([2, kept]);
     });
   }
 });
@@ -129,22 +129,22 @@ describe("k3s: the package", () => {
 
   it("links the CNI plugins when it is installed", async () => {
     const sources = join(REPOSITORY, "infra/deb/cluster-os-k3s");
-    await cp(join(sources, "tmpfiles.conf"), join(folder, "usr/lib/tmpfiles.d/cluster-os-k3s.conf"));
+    await cp(join(sources, "tmpfiles.conf"), join(workDirectory, "usr/lib/tmpfiles.d/cluster-os-k3s.conf"));
     // The script finds only this program, which works below the test's directory.
-    const wrapper = `#!/bin/sh\nexec /bin/systemd-tmpfiles --root=${folder} "$@"\n`;
-    await writeFile(join(folder, "systemd-tmpfiles"), wrapper, { mode: 0o755 });
-    await execa("/bin/sh", [join(sources, "postinst"), "configure"], { env: { PATH: folder } });
-    expect(await readlink(join(folder, "opt/cni/bin"))).to.equal("/usr/lib/cni");
+    const wrapper = `#!/bin/sh\nexec /bin/systemd-tmpfiles --root=${workDirectory} "$@"\n`;
+    await writeFile(join(workDirectory, "systemd-tmpfiles"), wrapper, { mode: 0o755 });
+    await execa("/bin/sh", [join(sources, "postinst"), "configure"], { env: { PATH: workDirectory } });
+    expect(await readlink(join(workDirectory, "opt/cni/bin"))).to.equal("/usr/lib/cni");
   });
 });
 
-describe("k3s: images for it", () => {
+describe("k3s: linked images", () => {
   const linked = (name: string, content: string) =>
     `cluster-os-${name}-${sha256Of(content).slice(0, 16)}.tar`;
   const link = (...sources: readonly string[]): void => {
     const { status, stderr } = spawnSync(
       join(LIBEXEC, "k3s-link-images"),
-      [join(folder, "images"), ...sources],
+      [join(workDirectory, "images"), ...sources],
       {
         encoding: "utf8",
       },
@@ -153,42 +153,42 @@ describe("k3s: images for it", () => {
   };
 
   it("are those of the package, under a new name when the content changes at the same size", async () => {
-    await mkdir(join(folder, "a"));
-    await writeFile(join(folder, "a/pause.tar"), "one");
-    await writeFile(join(folder, "a/old.tar"), "old");
-    link(join(folder, "a"), join(folder, "none"));
-    expect(await readdir(join(folder, "images"))).to.deep.equal([
+    await mkdir(join(workDirectory, "a"));
+    await writeFile(join(workDirectory, "a/pause.tar"), "one");
+    await writeFile(join(workDirectory, "a/old.tar"), "old");
+    link(join(workDirectory, "a"), join(workDirectory, "none"));
+    expect(await readdir(join(workDirectory, "images"))).to.deep.equal([
       linked("old", "old"),
       linked("pause", "one"),
     ]);
-    await rm(join(folder, "a/old.tar"));
-    await rm(join(folder, "a/pause.tar"));
-    await writeFile(join(folder, "a/pause.tar"), "two");
-    await writeFile(join(folder, "images/of-somebody-else.tar"), "mine");
-    link(join(folder, "a"));
-    expect(await readFile(join(folder, "images", linked("pause", "two")), "utf8")).to.equal("two");
-    expect(await readdir(join(folder, "images"))).to.deep.equal([
+    await rm(join(workDirectory, "a/old.tar"));
+    await rm(join(workDirectory, "a/pause.tar"));
+    await writeFile(join(workDirectory, "a/pause.tar"), "two");
+    await writeFile(join(workDirectory, "images/of-somebody-else.tar"), "mine");
+    link(join(workDirectory, "a"));
+    expect(await readFile(join(workDirectory, "images", linked("pause", "two")), "utf8")).to.equal("two");
+    expect(await readdir(join(workDirectory, "images"))).to.deep.equal([
       linked("pause", "two"),
       "of-somebody-else.tar",
     ]);
   });
 
-  it("take no space twice, and are not touched when nothing changed", async () => {
-    await mkdir(join(folder, "a"));
-    await writeFile(join(folder, "a/pause.tar"), "one");
-    link(join(folder, "a"));
-    const before = await stat(join(folder, "images", linked("pause", "one")));
-    link(join(folder, "a"));
-    const after = await stat(join(folder, "images", linked("pause", "one")));
+  it("are hard links, and are not touched when nothing changed", async () => {
+    await mkdir(join(workDirectory, "a"));
+    await writeFile(join(workDirectory, "a/pause.tar"), "one");
+    link(join(workDirectory, "a"));
+    const before = await stat(join(workDirectory, "images", linked("pause", "one")));
+    link(join(workDirectory, "a"));
+    const after = await stat(join(workDirectory, "images", linked("pause", "one")));
     expect([after.ino, after.nlink]).to.deep.equal([before.ino, 2]);
   });
 });
 
 describe("k3s: pods that outlived it", () => {
-  it("are ended with all their processes, and nobody else's", async () => {
-    const run = join(folder, "run");
+  it("are killed with all their processes, while another runtime's are spared", async () => {
+    const run = join(workDirectory, "run");
     const shim = (address: string) =>
-      // As a shim names its socket, with a child that has a child.
+      // Imitates a shim: its arguments name containerd's socket, and it has a child process.
       spawn("bash", ["-c", "sleep 300 & wait", "containerd-shim-runc-v2", "-address", address], {
         stdio: "ignore",
       });
@@ -199,9 +199,9 @@ describe("k3s: pods that outlived it", () => {
         spawnSync("cat", [`/proc/${pid}/task/${pid}/children`], { encoding: "utf8" }).stdout.trim();
       while (childOf(ours.pid) === "" || childOf(theirs.pid) === "") await new Promise(setImmediate);
       const child = childOf(ours.pid);
-      const ended = once(ours, "exit");
+      const exited = once(ours, "exit");
       expect(spawnSync(join(LIBEXEC, "k3s-stop-pods"), [run]).status).to.equal(0);
-      await ended;
+      await exited;
       const state = spawnSync("ps", ["-o", "state=", "-p", child], { encoding: "utf8" }).stdout.trim();
       expect(["", "Z"]).to.include(state);
       expect(theirs.exitCode).to.equal(null);

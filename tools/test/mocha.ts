@@ -1,6 +1,6 @@
 /**
- * Runs the current project's mocha tests on its TypeScript as it stands (Node strips the types), and leaves the counts
- * in dist/test-results.json for the summary at the end of `make test`. Takes mocha's options, and files to run only those.
+ * Runs the current project's mocha tests directly on the TypeScript sources (Node.js strips the types), and writes the counts to
+ * dist/test-results.json for the summary of `make test`. Accepts mocha's options, and optionally the files to run.
  */
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
@@ -14,7 +14,7 @@ const wholeMessages = join(root, "tools/test/whole-messages.ts");
 const options = process.argv.slice(2);
 const namesFiles = options.some((option, at) => option.endsWith(".ts") && options[at - 1] !== "--ignore");
 const files = namesFiles ? [] : ["test/**/*.test.ts"];
-// Stripping types and compiling the same modules is most of what a short test run, or a program that it starts, costs.
+// Type stripping and compilation dominate the time of a short test run, and of the programs that it starts.
 process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules/.cache/node");
 
 mkdirSync("dist", { recursive: true });

@@ -7,7 +7,7 @@ const { reporters, Runner } = require("mocha");
 const { EVENT_RUN_END, EVENT_SUITE_BEGIN, EVENT_SUITE_END, EVENT_TEST_FAIL, EVENT_TEST_PENDING } =
   Runner.constants;
 
-/** How long what the tests opened may take to close after the last of them. */
+/** The time allowed for open handles to close after the last test. */
 const LINGER_MS = 30_000;
 
 module.exports = class CountingReporter extends reporters.Spec {
@@ -34,9 +34,11 @@ module.exports = class CountingReporter extends reporters.Spec {
       const { passes: passed, failures: failed, pending: skipped } = this.stats;
       const results = { passed, failed, skipped, failures, skips, seconds };
       writeFileSync(resultsFile, `${JSON.stringify(results)}\n`);
-      // Tests that leave something open would otherwise hold up everything after them.
+      // A leaked handle would otherwise block all later test runs.
       setTimeout(() => {
-        console.error(`the tests are over, and something is still open: ${process.getActiveResourcesInfo()}`);
+        console.error(
+          `the tests have finished, but handles are still open: ${process.getActiveResourcesInfo()}`,
+        );
         process.exit(1);
       }, LINGER_MS).unref();
     });

@@ -48,9 +48,9 @@ describe("revocation on a real API server", function () {
     };
     done(await api.kubectl(["create", "-f", "-"], { input: kubelets }));
     done(await api.kubectl(["create", "-f", "-"], { ...asServer, input: revocationOf("n-gone") }));
-    // The API server learns of policies and their objects a moment after they were made.
+    // The API server enforces policies and their parameter objects shortly after they are created.
     await waitFor(async () => register("n-gone").then(({ stderr }) => stderr.includes("is revoked")), {
-      what: "the refusal",
+      what: "the policy to take effect",
       timeoutMs: 60_000,
       everyMs: 200,
     });
@@ -60,14 +60,14 @@ describe("revocation on a real API server", function () {
 
   const dryRun = (args: readonly string[], as: { user: string; groups: string[] }, input?: object) =>
     api.kubectl([...args, "--dry-run=server"], { ...as, ...(input && { input }) });
-  /** What a kubelet does first when it finds no Node of its name. */
+  /** Registers a Node, as a kubelet does if none has its name. */
   const register = (name: string): Promise<KubectlResult> =>
     dryRun(["create", "-f", "-"], kubelet(name), { apiVersion: "v1", kind: "Node", metadata: { name } });
   const admission = (value: string | null): readonly string[] => [
     ...["patch", "clusternode", "n-stays", "--type=merge"],
     `--patch=${JSON.stringify({ spec: { admission: value } })}`,
   ];
-  /** What it does when its certificate nears its end. */
+  /** Requests a new certificate, as a kubelet does before its current one expires. */
   const renew = async (name: string): Promise<KubectlResult> => {
     const subject = `/O=system:nodes/CN=${kubeletUser(name)}`;
     const key = [
@@ -92,28 +92,28 @@ describe("revocation on a real API server", function () {
     });
   };
 
-  it("keeps a live kubelet of a revoked node from registering again, and from another certificate", async () => {
+  it("prevents a revoked node's kubelet from registering again or renewing its certificate", async () => {
     expect((await register("n-gone")).stderr).to.contain("this node is revoked");
     expect((await renew("n-gone")).stderr).to.contain("this node is revoked");
   });
 
-  it("lets the kubelets of others alone", async () => {
+  it("does not affect other kubelets", async () => {
     done(await register("n-stays"));
     done(await renew("n-stays"));
   });
 
-  it("refuses a revoked asServer, though its certificate is of the servers' group", async () => {
+  it("rejects a revoked server, although its certificate is in the servers' group", async () => {
     done(await api.kubectl(["create", "-f", "-"], { ...asServer, input: revocationOf("n-other") }));
-    const refusal = (user: string) =>
+    const revokeAs = (user: string) =>
       dryRun(["create", "-f", "-"], { user, groups: [SERVERS_GROUP] }, revocationOf("n-third"));
     await waitFor(
-      async () => (await refusal(serverUser("n-other"))).stderr.includes("this node is revoked"),
-      { what: "the refusal", timeoutMs: 30_000, everyMs: 200 },
+      async () => (await revokeAs(serverUser("n-other"))).stderr.includes("this node is revoked"),
+      { what: "the policy to take effect", timeoutMs: 30_000, everyMs: 200 },
     );
-    done(await refusal(serverUser("n-server")));
+    done(await revokeAs(serverUser("n-server")));
   });
 
-  it("ends the rights of a node-agent, by the servers' own rights", async () => {
+  it("lets a server remove a node-agent's permissions", async () => {
     const reads = (node: string) => api.kubectl(["get", "clusternode", node], asAgent(node));
     done(await reads("n-gone"));
     const objects = [...agentAccessObjects("n-gone")].reverse();
@@ -126,7 +126,7 @@ describe("revocation on a real API server", function () {
     done(await api.kubectl(["delete", "clusternode", "n-gone", "--wait=false"], asServer));
   });
 
-  it("is decided once, and nobody changes it", async () => {
+  it("is recorded once, and cannot be changed or deleted", async () => {
     const again = await api.kubectl(["create", "-f", "-"], { ...asServer, input: revocationOf("n-gone") });
     expect(again.stderr).to.contain("already exists");
     const target = ["patch", "configmap", revocationName("n-gone"), "-n", NAMESPACE, "--type=merge"];
@@ -136,7 +136,7 @@ describe("revocation on a real API server", function () {
     expect((await api.kubectl(deletion)).stderr).to.contain("are permanent");
   });
 
-  it("is logged in entries that nobody changes or deletes", async () => {
+  it("is logged in audit entries that cannot be changed or deleted", async () => {
     const entry = auditObject(1, Uint8Array.of(1, 2, 3), "a test");
     done(await api.kubectl(["create", "-f", "-"], { ...asServer, input: entry }));
     const target = [`configmap/${entry.metadata.name}`, "-n", NAMESPACE];
@@ -153,7 +153,7 @@ describe("revocation on a real API server", function () {
     expect((await api.kubectl(read, asAgent("n-stays"))).isDone).to.equal(false);
   });
 
-  it("by the spec is for people: neither node-agent nor the operator may", async () => {
+  it("through the spec is for administrators only, not for node-agent or the operator", async () => {
     const role = {
       apiVersion: "rbac.authorization.k8s.io/v1",
       kind: "ClusterRoleBinding",
@@ -173,7 +173,7 @@ describe("revocation on a real API server", function () {
     done(await api.kubectl(["delete", "clusterrolebinding", "too-much"]));
   });
 
-  it("by the spec is never taken back", async () => {
+  it("through the spec cannot be undone", async () => {
     done(await api.kubectl(admission("Approved")));
     done(await api.kubectl(admission("Revoked")));
     for (const value of ["Approved", null])

@@ -45,14 +45,14 @@ describe("SlurmCluster on a real API server", function () {
     return result.stdout;
   }
 
-  it("the definition is established without a warning of its schema", async () => {
+  it("the CRD is established with a structural schema", async () => {
     const path = "jsonpath={range .status.conditions[*]}{.type}={.status}:{.reason} {end}";
     const { stdout } = await api.kubectl(["get", "crd/slurmclusters.cluster-os.dev", "-o", path]);
     expect(stdout).to.contain("Established=True").and.not.contain("NonStructuralSchema");
   });
 
   for (const { name, spec, field, reason } of INVALID_SPECS) {
-    it(`refuses ${name}, and says where and why`, async () => {
+    it(`rejects ${name}, with the field and the reason`, async () => {
       const input = slurmCluster(spec);
       const { isDone, stderr } = await api.kubectl(["create", "--dry-run=server", "-f", "-"], { input });
       expect(isDone).to.equal(false);
@@ -60,28 +60,28 @@ describe("SlurmCluster on a real API server", function () {
     });
   }
 
-  it("refuses a second one by another name", async () => {
+  it("rejects a second object with another name", async () => {
     const input = slurmCluster({}, "another");
     const { isDone, stderr } = await api.kubectl(["create", "--dry-run=server", "-f", "-"], { input });
     expect(isDone).to.equal(false);
     expect(stderr).to.contain("there is one SlurmCluster, and its name is default");
   });
 
-  it("the API server fills in what zod fills in, of nothing and of the example", async () => {
+  it("the API server applies the same defaults as zod, to an empty spec and to the example", async () => {
     const example = resolve(import.meta.dirname, "../../docs/examples/slurmcluster.yaml");
     const { spec } = parse(await readFile(example, "utf8")) as { spec: object };
     for (const written of [undefined, {}, spec]) {
-      const { spec: wished, ...rest } = slurmCluster(written ?? {});
-      const input = written ? { ...rest, spec: wished } : rest;
+      const { spec: desired, ...rest } = slurmCluster(written ?? {});
+      const input = written ? { ...rest, spec: desired } : rest;
       const { stdout, stderr } = await api.kubectl(["create", "--dry-run=server", "-o", "json", "-f", "-"], {
         input,
       });
-      const made = stdout === "" ? {} : (JSON.parse(stdout) as { spec?: object });
-      expect(made.spec, stderr).to.deep.equal(SlurmClusterSpecSchema.parse(written ?? {}));
+      const created = stdout === "" ? {} : (JSON.parse(stdout) as { spec?: object });
+      expect(created.spec, stderr).to.deep.equal(SlurmClusterSpecSchema.parse(written ?? {}));
     }
   });
 
-  it("kubectl get shows controller, epoch, nodes, jobs, ready and age; auth and name stay", async () => {
+  it("kubectl get shows controller, epoch, nodes, jobs, ready and age; auth and clusterName are immutable", async () => {
     await apply(slurmCluster({}));
     const condition = {
       type: "Ready",
@@ -119,12 +119,14 @@ describe("SlurmCluster on a real API server", function () {
       [{ auth: "slurm" }, "auth is immutable"],
       [{ clusterName: "other" }, "clusterName is immutable"],
     ] as const) {
-      const refused = await api.kubectl(["apply", "--server-side", "-f", "-"], { input: slurmCluster(spec) });
-      expect(refused.stderr).to.contain(reason);
+      const rejected = await api.kubectl(["apply", "--server-side", "-f", "-"], {
+        input: slurmCluster(spec),
+      });
+      expect(rejected.stderr).to.contain(reason);
     }
   });
 
-  const rights: readonly { name: string; args: readonly string[]; allowed: boolean }[] = [
+  const permissions: readonly { name: string; args: readonly string[]; allowed: boolean }[] = [
     { name: "reads the SlurmCluster", args: ["watch", `slurmclusters/${SLURM_CLUSTER_NAME}`], allowed: true },
     { name: "reads the keys", args: ["get", `secrets/${slurmKeysName(SLURM_CLUSTER_NAME)}`], allowed: true },
     { name: "reads other secrets", args: ["get", "secrets/join-key-1"], allowed: false },
@@ -160,7 +162,7 @@ describe("SlurmCluster on a real API server", function () {
       allowed: false,
     },
   ];
-  for (const { name, args, allowed } of rights) {
+  for (const { name, args, allowed } of permissions) {
     it(`node-agent ${allowed ? "" : "never "}${name}`, async () => {
       const { stdout } = await api.kubectl(["auth", "can-i", ...args, "-n", NAMESPACE], asAgent("n-a"));
       expect(stdout.trim()).to.equal(allowed ? "yes" : "no");
@@ -188,39 +190,44 @@ describe("SlurmCluster on a real API server", function () {
     const renewTime = "2026-01-01T00:00:00.000000Z";
     const cases = [
       {
-        name: "its holder makes it last while its node-agent begins anew",
+        name: "its holder extends it while its node-agent restarts",
         node: "n-a",
         lease: { ...held, renewTime, leaseSeconds: 20 },
-        isTaken: true,
+        isAccepted: true,
       },
-      { name: "its holder renews it", node: "n-a", lease: { ...held, renewTime }, isTaken: true },
-      { name: "another renews it", node: "n-b", lease: { ...held, renewTime }, isTaken: false },
-      { name: "another takes it", node: "n-b", lease: { ...held, holder: "n-b" }, isTaken: false },
-      { name: "its holder makes an epoch", node: "n-a", lease: { ...held, epoch: 5 }, isTaken: false },
+      { name: "its holder renews it", node: "n-a", lease: { ...held, renewTime }, isAccepted: true },
+      { name: "another node renews it", node: "n-b", lease: { ...held, renewTime }, isAccepted: false },
+      { name: "another node takes it", node: "n-b", lease: { ...held, holder: "n-b" }, isAccepted: false },
       {
-        name: "its holder makes it last for more than a minute",
+        name: "its holder starts a new controller epoch",
+        node: "n-a",
+        lease: { ...held, epoch: 5 },
+        isAccepted: false,
+      },
+      {
+        name: "its holder extends it for more than a minute",
         node: "n-a",
         lease: { ...held, leaseSeconds: 61 },
-        isTaken: false,
+        isAccepted: false,
       },
       {
         name: "its holder chooses the replicas",
         node: "n-a",
         lease: { ...held, replicas: ["n-a"] },
-        isTaken: false,
+        isAccepted: false,
       },
-      { name: "its holder passes it on", node: "n-a", lease: { ...held, holder: "n-b" }, isTaken: false },
+      { name: "its holder transfers it", node: "n-a", lease: { ...held, holder: "n-b" }, isAccepted: false },
     ];
-    for (const { name, node, lease, isTaken } of cases) {
-      it(`${isTaken ? "taken" : "refused"}: ${name}`, async () => {
+    for (const { name, node, lease, isAccepted } of cases) {
+      it(`${isAccepted ? "accepted" : "rejected"}: ${name}`, async () => {
         const input = slurmLeaseObject(SLURM_CLUSTER_NAME, lease, await version());
         const { isDone, stderr } = await api.kubectl(["replace", "-f", "-"], { ...asAgent(node), input });
-        expect(isDone, stderr).to.equal(isTaken);
-        if (!isTaken) expect(stderr).to.contain("Lease while it holds that");
+        expect(isDone, stderr).to.equal(isAccepted);
+        if (!isAccepted) expect(stderr).to.contain("Lease while it holds that");
       });
     }
 
-    it("a renewal of a version that is past is refused: somebody else was named since", async () => {
+    it("rejects a renewal with a stale resourceVersion, after a new nomination", async () => {
       const old = await version();
       await apply({ ...slurmLeaseObject(SLURM_CLUSTER_NAME, { ...held, epoch: 5 }) });
       const input = slurmLeaseObject(SLURM_CLUSTER_NAME, { ...held, renewTime }, old);
@@ -229,7 +236,7 @@ describe("SlurmCluster on a real API server", function () {
       expect(stderr).to.contain("the object has been modified");
     });
 
-    it("its holder gives it back, and then it is nobody's", async () => {
+    it("its holder can release it, but cannot then take it back", async () => {
       const { holder: _, ...rest } = { ...held, epoch: 5 };
       const input = slurmLeaseObject(SLURM_CLUSTER_NAME, rest, await version());
       const { isDone, stderr } = await api.kubectl(["replace", "-f", "-"], { ...asAgent("n-a"), input });

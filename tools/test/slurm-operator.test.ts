@@ -23,7 +23,7 @@ const CONFIG = `configmaps/${slurmConfigName(SLURM_CLUSTER_NAME)}`;
 const LEASE = `leases/${slurmLeaseName(SLURM_CLUSTER_NAME)}`;
 const STATUS = "--subresource=status";
 
-describe("slurm-operator's rights on a real API server", function () {
+describe("slurm-operator's permissions on a real API server", function () {
   this.timeout(180_000);
   let api: ApiServer;
 
@@ -38,19 +38,19 @@ describe("slurm-operator's rights on a real API server", function () {
 
   after(() => api?.[Symbol.asyncDispose]());
 
-  const rights: readonly {
+  const permissions: readonly {
     readonly name: string;
     readonly args: readonly string[];
     readonly namespace?: string;
     readonly allowed: boolean;
   }[] = [
     { name: "watches the SlurmCluster", args: ["watch", CLUSTER], allowed: true },
-    { name: "makes a SlurmCluster", args: ["create", "slurmclusters"], allowed: true },
+    { name: "creates a SlurmCluster", args: ["create", "slurmclusters"], allowed: true },
     { name: "writes its status", args: ["patch", CLUSTER, STATUS], allowed: true },
     { name: "changes its spec", args: ["patch", CLUSTER], allowed: false },
     { name: "deletes it", args: ["delete", CLUSTER], allowed: false },
-    { name: "watches machines", args: ["watch", "clusternodes"], allowed: true },
-    { name: "writes of machines", args: ["patch", "clusternodes/n-a", STATUS], allowed: false },
+    { name: "watches ClusterNodes", args: ["watch", "clusternodes"], allowed: true },
+    { name: "writes a ClusterNode's status", args: ["patch", "clusternodes/n-a", STATUS], allowed: false },
     { name: "cordons", args: ["patch", "nodes/n-a"], allowed: false },
     { name: "reads the keys", args: ["get", KEYS], namespace: NAMESPACE, allowed: true },
     { name: "replaces the keys", args: ["update", KEYS], namespace: NAMESPACE, allowed: true },
@@ -62,21 +62,26 @@ describe("slurm-operator's rights on a real API server", function () {
       allowed: false,
     },
     { name: "lists secrets", args: ["list", "secrets"], namespace: NAMESPACE, allowed: false },
-    { name: "makes secrets, if they are tokens", args: ["create", "secrets"], namespace: "x", allowed: true },
+    {
+      name: "creates secrets (a policy limits them to tokens)",
+      args: ["create", "secrets"],
+      namespace: "x",
+      allowed: true,
+    },
     { name: "reads secrets elsewhere", args: ["get", "secrets/a"], namespace: "x", allowed: false },
     { name: "deletes secrets elsewhere", args: ["delete", "secrets/a"], namespace: "x", allowed: false },
     { name: "watches SlurmTokens", args: ["watch", "slurmtokens"], namespace: "x", allowed: true },
-    { name: "makes SlurmTokens", args: ["create", "slurmtokens"], namespace: "x", allowed: false },
+    { name: "creates SlurmTokens", args: ["create", "slurmtokens"], namespace: "x", allowed: false },
     { name: "writes their status", args: ["patch", "slurmtokens/a", STATUS], namespace: "x", allowed: true },
     { name: "changes them", args: ["patch", "slurmtokens/a"], namespace: "x", allowed: false },
     {
-      name: "says where the REST API is",
+      name: "writes the REST API's EndpointSlice",
       args: ["patch", "endpointslices/slurmrestd"],
       namespace: NAMESPACE,
       allowed: true,
     },
     {
-      name: "leads other Services astray",
+      name: "writes other Services' EndpointSlices",
       args: ["patch", "endpointslices/clusternode-operator"],
       namespace: NAMESPACE,
       allowed: false,
@@ -88,20 +93,20 @@ describe("slurm-operator's rights on a real API server", function () {
       namespace: NAMESPACE,
       allowed: false,
     },
-    { name: "makes ConfigMaps", args: ["create", "configmaps"], namespace: NAMESPACE, allowed: false },
-    { name: "hears of revocations", args: ["watch", "configmaps"], namespace: NAMESPACE, allowed: true },
-    { name: "names the controller", args: ["update", LEASE], namespace: NAMESPACE, allowed: true },
+    { name: "creates ConfigMaps", args: ["create", "configmaps"], namespace: NAMESPACE, allowed: false },
+    { name: "watches revocations", args: ["watch", "configmaps"], namespace: NAMESPACE, allowed: true },
+    { name: "nominates the controller", args: ["update", LEASE], namespace: NAMESPACE, allowed: true },
     { name: "deletes its Lease", args: ["delete", LEASE], namespace: NAMESPACE, allowed: false },
     {
-      name: "writes a machine's Lease",
+      name: "writes a node's Lease",
       args: ["update", "leases/node-n-a"],
       namespace: NAMESPACE,
       allowed: false,
     },
-    { name: "makes pods", args: ["create", "pods"], namespace: NAMESPACE, allowed: false },
-    { name: "grants rights", args: ["create", "roles"], namespace: NAMESPACE, allowed: false },
+    { name: "creates pods", args: ["create", "pods"], namespace: NAMESPACE, allowed: false },
+    { name: "creates Roles", args: ["create", "roles"], namespace: NAMESPACE, allowed: false },
   ];
-  for (const { name, args, namespace, allowed } of rights) {
+  for (const { name, args, namespace, allowed } of permissions) {
     it(`it ${allowed ? "" : "never "}${name}`, async () => {
       const where = namespace === undefined ? [] : ["-n", namespace];
       const { stdout } = await api.kubectl(["auth", "can-i", ...args, ...where], operator);
@@ -109,7 +114,7 @@ describe("slurm-operator's rights on a real API server", function () {
     });
   }
 
-  describe("what it makes", () => {
+  describe("the objects that it creates", () => {
     const create = (input: object, as = operator): Promise<KubectlResult> =>
       api.kubectl(["create", "--dry-run=server", "-f", "-"], { ...as, input });
     const secret = (name: string, type: string, annotations = {}) => ({
@@ -131,61 +136,61 @@ describe("slurm-operator's rights on a real API server", function () {
     });
     const keys = slurmKeysName(SLURM_CLUSTER_NAME);
     const token = "kubernetes.io/service-account-token";
-    const ofAnother = { "kubernetes.io/service-account.name": "clusternode-operator" };
+    const otherAccount = { "kubernetes.io/service-account.name": "clusternode-operator" };
 
-    // The API server learns of a policy a moment after it was made.
+    // The API server enforces a policy shortly after it is created.
     before(() =>
       waitFor(async () => !(await create(secret("another", "Opaque"))).isDone, {
-        what: "the refusal",
+        what: "the policy to take effect",
         timeoutMs: 30_000,
         everyMs: 200,
       }),
     );
 
-    const cases: readonly { name: string; input: object; refusal?: string }[] = [
+    const cases: readonly { name: string; input: object; rejection?: string }[] = [
       { name: "the Secret of the keys", input: secret(keys, "Opaque") },
       {
         name: "another Secret",
         input: secret("join-key-2", "Opaque"),
-        refusal: "only the Secrets of SLURM's keys and of SlurmTokens",
+        rejection: "only the Secrets of SLURM's keys and of SlurmTokens",
       },
       {
-        name: "a Secret that would get somebody else's token",
-        input: secret(keys, token, ofAnother),
-        refusal: "only the Secrets of SLURM's keys and of SlurmTokens",
+        name: "a Secret that would receive another ServiceAccount's token",
+        input: secret(keys, token, otherAccount),
+        rejection: "only the Secrets of SLURM's keys and of SlurmTokens",
       },
       { name: "the controller's Lease", input: lease(slurmLeaseName(SLURM_CLUSTER_NAME)) },
       { name: "its own Lease", input: lease(SLURM_OPERATOR_NAME) },
-      { name: "a machine's Lease", input: lease("node-n-z"), refusal: "its own Lease and the controller's" },
+      { name: "a node's Lease", input: lease("node-n-z"), rejection: "its own Lease and the controller's" },
       { name: "the default SlurmCluster", input: slurmCluster({}) },
       {
-        name: "a SlurmCluster with people",
+        name: "a SlurmCluster with users",
         input: slurmCluster({ users: [{ name: "eve", uid: 2000 }] }),
-        refusal: "only the default SlurmCluster",
+        rejection: "only the default SlurmCluster",
       },
       {
-        name: "a SlurmCluster with a program of its own",
+        name: "a SlurmCluster with a prolog",
         input: slurmCluster({ extraConfiguration: [{ name: "Prolog", value: "/tmp/eve" }] }),
-        refusal: "only the default SlurmCluster",
+        rejection: "only the default SlurmCluster",
       },
     ];
-    for (const { name, input, refusal } of cases) {
-      it(`${refusal === undefined ? "taken" : "refused"}: ${name}`, async () => {
+    for (const { name, input, rejection } of cases) {
+      it(`${rejection === undefined ? "accepted" : "rejected"}: ${name}`, async () => {
         const { isDone, stderr } = await create(input);
-        expect(isDone, stderr).to.equal(refusal === undefined);
-        if (refusal !== undefined) expect(stderr).to.contain(refusal);
+        expect(isDone, stderr).to.equal(rejection === undefined);
+        if (rejection !== undefined) expect(stderr).to.contain(rejection);
       });
     }
 
     describe("Secrets of tokens", () => {
       const owner = { name: "ada", namespace: "default", uid: "3f0c0f5e-0000-4000-8000-000000000000" };
-      const given = { user: "ada", token: "a.b.c" };
+      const credentials = { user: "ada", token: "a.b.c" };
       const apply = (input: object): Promise<KubectlResult> =>
         api.kubectl(["apply", "--server-side", "--force-conflicts", "-f", "-"], { ...operator, input });
-      const person = (input: object) => api.kubectl(["create", "-f", "-"], { input });
-      const token = slurmTokenSecretObject(owner, given);
+      const createAsAdmin = (input: object) => api.kubectl(["create", "-f", "-"], { input });
+      const token = slurmTokenSecretObject(owner, credentials);
 
-      it("it makes one, and writes it again", async () => {
+      it("it creates one and updates it", async () => {
         for (const object of [token, slurmTokenSecretObject(owner, undefined)]) {
           const { isDone, stderr } = await apply(object);
           expect(isDone, stderr).to.equal(true);
@@ -194,17 +199,17 @@ describe("slurm-operator's rights on a real API server", function () {
         expect(stdout.trim()).to.match(/^(\{\})?$/);
       });
 
-      it("it cannot take over a person's Secret, whatever it says of its type", async () => {
+      it("it cannot take over a user's Secret, whichever type it specifies", async () => {
         const name = "theirs";
-        const made = await person({
+        const created = await createAsAdmin({
           apiVersion: "v1",
           kind: "Secret",
           metadata: { name, namespace: "default" },
           type: "Opaque",
           stringData: { password: "of a person" },
         });
-        expect(made.isDone, made.stderr).to.equal(true);
-        const as = (type: string) => ({ ...slurmTokenSecretObject({ ...owner, name }, given), type });
+        expect(created.isDone, created.stderr).to.equal(true);
+        const as = (type: string) => ({ ...slurmTokenSecretObject({ ...owner, name }, credentials), type });
         for (const type of [token.type, "Opaque"]) {
           const { isDone, stdout, stderr } = await apply(as(type));
           expect(isDone).to.equal(false);
@@ -216,11 +221,11 @@ describe("slurm-operator's rights on a real API server", function () {
       const crafted: readonly { readonly name: string; readonly object: object }[] = [
         { name: "other entries", object: { ...token, data: { ...data, NODE_OPTIONS: "eA==" } } },
         {
-          name: "a label of somebody else's",
+          name: "a foreign label",
           object: { ...token, metadata: { ...metadata, name: "l", labels: { "example.com/type": "x" } } },
         },
         {
-          name: "an annotation of somebody else's",
+          name: "a foreign annotation",
           object: {
             ...token,
             metadata: { ...metadata, name: "a", annotations: { "example.com/type": "x" } },
@@ -228,7 +233,7 @@ describe("slurm-operator's rights on a real API server", function () {
         },
       ];
       for (const { name, object } of crafted)
-        it(`it makes none with ${name}`, async () => {
+        it(`it cannot create one with ${name}`, async () => {
           const owned = object as typeof token;
           const named = owned.metadata.ownerReferences.map((one) => ({ ...one, name: owned.metadata.name }));
           const { isDone, stderr } = await apply({
@@ -239,14 +244,14 @@ describe("slurm-operator's rights on a real API server", function () {
           expect(stderr).to.contain("only the Secrets of SLURM's keys and of SlurmTokens");
         });
 
-      it("what people mark it with stays, and it is written again all the same", async () => {
+      it("it can still update one that a user has annotated", async () => {
         const marked = await api.kubectl(["annotate", "secret", owner.name, "example.com/note=theirs"]);
         expect(marked.isDone, marked.stderr).to.equal(true);
         const { isDone, stderr } = await apply(token);
         expect(isDone, stderr).to.equal(true);
       });
 
-      it("it makes none that no SlurmToken of that name owns", async () => {
+      it("it cannot create one that is not owned by the SlurmToken of that name", async () => {
         const { isDone, stderr } = await apply({
           ...token,
           metadata: { ...token.metadata, name: "another" },
@@ -256,12 +261,12 @@ describe("slurm-operator's rights on a real API server", function () {
       });
     });
 
-    it("it says where its own Service leads, and no other's", async () => {
+    it("it writes the endpoints of its own Service only", async () => {
       const apply = (input: object): Promise<KubectlResult> =>
         api.kubectl(["apply", "--server-side", "--force-conflicts", "-f", "-"], { ...operator, input });
       const slice = slurmRestEndpointsObject("10.86.0.1");
-      const made = await apply(slice);
-      expect(made.isDone, made.stderr).to.equal(true);
+      const created = await apply(slice);
+      expect(created.isDone, created.stderr).to.equal(true);
       const labels = { ...slice.metadata.labels, [SERVICE_LABEL]: "clusternode-operator" };
       for (const wrong of [
         { ...slice, metadata: { ...slice.metadata, labels } },
@@ -273,7 +278,7 @@ describe("slurm-operator's rights on a real API server", function () {
       }
     });
 
-    it("it makes the configuration by an apply, which names it", async () => {
+    it("it creates the configuration with a server-side apply, which RBAC can limit by name", async () => {
       const apply = (name: string) =>
         api.kubectl(["apply", "--server-side", "--dry-run=server", "-f", "-"], {
           ...operator,
@@ -284,7 +289,7 @@ describe("slurm-operator's rights on a real API server", function () {
       expect((await apply("slurm-other-config")).stderr).to.contain("forbidden");
     });
 
-    it("nobody else is held to that: a person declares people", async () => {
+    it("these limits do not apply to an administrator, who can declare users", async () => {
       const { isDone, stderr } = await api.kubectl(["create", "--dry-run=server", "-f", "-"], {
         input: slurmCluster({ users: [{ name: "ada", uid: 2000 }] }),
       });
@@ -292,7 +297,7 @@ describe("slurm-operator's rights on a real API server", function () {
     });
   });
 
-  it("the keys are for it and for admitted machines: a stranger among the agents does not read them", async () => {
+  it("admitted nodes and servers can read the keys, but an unknown node-agent cannot", async () => {
     const reads = async (as: { user: string; groups: string[] }) =>
       (await api.kubectl(["auth", "can-i", "get", KEYS, "-n", NAMESPACE], as)).stdout.trim();
     expect(await reads(asAgent("n-a"))).to.equal("yes");

@@ -1,4 +1,6 @@
-/** What was found is told whole, unless it is a document: a summary shows nothing but the message. */
+/**
+ * Keeps chai from truncating values in assertion messages unless they are very long, because the summary shows only the message.
+ */
 import { config } from "chai";
 
 config.truncateThreshold = 2_000;
