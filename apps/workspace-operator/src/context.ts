@@ -38,6 +38,6 @@ export interface WorkspaceContext {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
-  /** How many times slower than usual the machines are. */
+  /** How many times slower than usual the nodes are. */
   readonly patience: number;
 }

@@ -33,7 +33,7 @@ describe("the Deployment of jupyterhub-operator", () => {
     });
   }
 
-  it("is probed less often and with longer timeouts on slow machines", () => {
+  it("is probed less often and with longer timeouts on slow nodes", () => {
     const probe = "spec.template.spec.containers[0].livenessProbe";
     expect(operatorDeployment({ image: NEW, replicas: 1 }, 2.5)).to.nested.include({
       [`${probe}.periodSeconds`]: 75,

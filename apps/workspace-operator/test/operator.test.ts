@@ -96,7 +96,7 @@ describe("workspace-operator with the chart's permissions, on a real API server"
     expect((await get(secret, asAgent(OTHER))).stderr).to.contain("Forbidden");
   });
 
-  it("was never refused", () => {
+  it("was never denied a request", () => {
     expect(logged.filter((line) => /forbidden|denied/i.test(line))).to.deep.equal([]);
   });
 

@@ -83,7 +83,7 @@ function accessOf(user: ClusterUserObject, account: string, namespaces: readonly
     existing.deletionTimestamp === undefined &&
     // The UID of an earlier user of this name must be replaced first.
     (existing.annotations?.[USER_UID_ANNOTATION] ?? uid) === uid;
-  // With the role `admin`, users could pass their rights to a ServiceAccount that outlives a revocation.
+  // With the role `admin`, users could pass their permissions to a ServiceAccount that outlives a revocation.
   return isUsable ? [binding(account, "edit", name)] : [];
 }
 

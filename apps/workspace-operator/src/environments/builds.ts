@@ -47,8 +47,8 @@ function failureOf(attempt: Attempt, observed: Observed): Failure | undefined {
   const delayMs = RETRY_DELAYS_MS[attempt.earlierNodes.length];
   const retryAt = delayMs === undefined ? undefined : observed.now + delayMs;
   if (report?.state !== "Failed") {
-    const silence = silenceOf(attempt, observed);
-    return silence && { ...silence, stage: report?.stage, retryAt };
+    const unreported = unreportedFailureOf(attempt, observed);
+    return unreported && { ...unreported, stage: report?.stage, retryAt };
   }
   return {
     reason: Condition.shape.reason.safeParse(report.reason).data ?? "BuildFailed",
@@ -59,7 +59,7 @@ function failureOf(attempt: Attempt, observed: Observed): Failure | undefined {
 }
 
 /** The failures that a node cannot report itself. */
-function silenceOf(attempt: Attempt, { nodes, now, patience }: Observed): Failure | undefined {
+function unreportedFailureOf(attempt: Attempt, { nodes, now, patience }: Observed): Failure | undefined {
   const node = nodes.find(({ name }) => name === attempt.node);
   const ageMs = now - attempt.startedAt;
   if (!node || (!node.isReady && now - node.since >= NODE_LOST_MS * patience))

@@ -31,7 +31,7 @@ export class StorageSecrets {
   readonly #clock: Clock;
   readonly #owners: Owners;
   readonly #applied = new Map<string, { readonly json: string; readonly at: Instant }>();
-  readonly #asked = new Set<string>();
+  readonly #requested = new Set<string>();
 
   constructor(client: KubeClient, clock: Clock, owners: Owners) {
     this.#client = client;
@@ -81,30 +81,30 @@ export class StorageSecrets {
     }
   }
 
-  /** The answers of the nodes that are being asked. */
+  /** The responses to the open recovery requests. */
   async readRecoveries(signal: AbortSignal): Promise<ReadonlyMap<string, StorageRecovery>> {
     const answers = new Map<string, StorageRecovery>();
-    for (const name of this.#asked) {
+    for (const name of this.#requested) {
       const secret = await this.#find(storageRecoverySecretName(name), signal);
-      if (!secret) this.#asked.delete(name);
+      if (!secret) this.#requested.delete(name);
       const answer = readStorageSecret(secret, StorageRecovery);
       if (answer) answers.set(name, answer);
     }
     return answers;
   }
 
-  /** Asks exactly these nodes, by creating an empty Secret that each may fill. */
+  /** Requests recovery data from exactly these nodes, by creating an empty Secret that each may fill. */
   async askForRecovery(nodeNames: readonly string[], signal: AbortSignal): Promise<void> {
-    for (const name of nodeNames.filter((name) => !this.#asked.has(name))) {
+    for (const name of nodeNames.filter((name) => !this.#requested.has(name))) {
       const secret = secretOf(storageRecoverySecretName(name), this.#owners(name));
       await this.#client
         .create(RESOURCES.secret, secret, { signal })
         .catch(when(({ isConflict }) => isConflict, undefined));
-      this.#asked.add(name);
+      this.#requested.add(name);
     }
-    for (const name of [...this.#asked].filter((name) => !nodeNames.includes(name))) {
+    for (const name of [...this.#requested].filter((name) => !nodeNames.includes(name))) {
       await this.#delete(storageRecoverySecretName(name), signal);
-      this.#asked.delete(name);
+      this.#requested.delete(name);
     }
   }
 

@@ -55,7 +55,7 @@ export function renderAccountList(input: ListInput): RenderedList {
     if (error) problems.set(name, { reason: "InvalidSpec", message: error.issues[0]?.message ?? "" });
     if (!entry || isDeepStrictEqual({ ...old, revision }, entry)) continue;
     const growth = sizeOf(entry) - (old ? sizeOf(old) : 0);
-    // Disabling a user is never refused.
+    // Disabling a user is never rejected.
     if (growth > 0 && bytes + growth > MAX_LIST_BYTES && !(old && entry.disabled === true)) {
       problems.set(name, TOO_LARGE);
       continue;

@@ -36,7 +36,7 @@ export interface Assignment {
   readonly ledger: Ledger;
 }
 
-/** Gives each user a UID. Users who have one go first, and automatic UIDs last, so that they take nobody's. */
+/** Gives each user a UID. Users who have one go first, and automatic UIDs last, so that they take no other user's. */
 export function assignUids({ users, slurmUsers, ledger, reports }: AssignInput): Assignment {
   const refusals = new Map<string, Refusal>();
   const owners = new Map<string, ClusterUserObject>();

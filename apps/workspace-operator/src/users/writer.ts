@@ -130,7 +130,7 @@ export class UserWriter {
     if (secret?.data?.[USER_SEED_KEY] === undefined) return;
     const seed = parseSecretJson(UserSeed, secret.data[USER_SEED_KEY]);
     if (!seed) return logger.warn("cannot read the users of the config file", { secret: USER_SEED_SECRET });
-    // In a fixed order, so that clusters founded from the same file assign the same UIDs.
+    // In a fixed order, so that clusters created from the same file assign the same UIDs.
     const users = seed.filter(({ name }) => !known.has(name)).sort((a, b) => (a.name < b.name ? -1 : 1));
     const hashes = users.flatMap(({ name, passwordHash }) =>
       passwordHash === undefined ? [] : [[name, btoa(passwordHash)] as const],

@@ -7,7 +7,7 @@ const IS_DEFAULT_BETA = "storageclass.beta.kubernetes.io/is-default-class";
 
 /**
  * Returns the StorageClass to create, or undefined if it exists. It becomes the default only if there is none, and is
- * never changed afterwards, so an administrator's choice stands.
+ * never changed afterwards, so an administrator's choice is preserved.
  */
 export function missingStorageClass(classes: readonly StorageClass[]): StorageClass | undefined {
   if (classes.some(({ metadata }) => metadata.name === NAME)) return undefined;

@@ -30,7 +30,7 @@ describe("builds of software environments", () => {
     [{ report: undefined }, "Install the package"],
     [{ hasStorage: false }, "shared file system"],
   ] as const) {
-    it(`say why they cannot start: ${message}`, () => {
+    it(`report why they cannot start: ${message}`, () => {
       for (const name of ["a", "b"]) model.change(name, change);
       model.apply({ file: FILE });
       expect(model.builders).to.deep.equal([]);
@@ -119,7 +119,7 @@ describe("builds of software environments", () => {
     expect(model.status.notes?.join()).to.contain("ipykernel");
   });
 
-  it("are refused above the limit of environments", () => {
+  it("are rejected above the limit of environments", () => {
     const image = imageOf(V1);
     for (let index = 0; index < MAX_ENVIRONMENTS; index++) model.apply({ image }, `e${index}`);
     model.apply({ image });

@@ -40,7 +40,7 @@ describe("a claim for a software environment", () => {
     ["science", { accessModes: ["ReadWriteOnce"] }, "ReadOnlyMany"],
     ["science", { volumeMode: "Block" }, "without volumeMode Block"],
   ] as const) {
-    it(`is refused with: ${note}`, () => {
+    it(`is rejected with: ${note}`, () => {
       const { actions, notices } = plan(wanted, spec);
       expect(actions).to.deep.equal([]);
       expect(notices[0]?.note).to.contain(note);

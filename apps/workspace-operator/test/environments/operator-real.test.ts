@@ -117,7 +117,7 @@ describe("the life of a software environment, with the chart's permissions on a 
     await api?.[Symbol.asyncDispose]();
   });
 
-  it("refuses invalid resources", async () => {
+  it("rejects invalid resources", async () => {
     for (const [name, spec, message] of [
       ["x", undefined, "set spec.file"],
       ["x", {}, "either file"],

@@ -66,7 +66,7 @@ describe("versions of a software environment", () => {
     [{ bindings: [{ claim: "lab/science", environment: "science", id: V1 }] }, "claim lab/science"],
   ] as const) {
     for (const how of ["replaced", "deleted"]) {
-      it(`stay when ${how}, and say why: ${why}`, () => {
+      it(`stay when ${how}, and report why: ${why}`, () => {
         model.usage = usage;
         if (how === "deleted") model.delete();
         else model.release(V2);

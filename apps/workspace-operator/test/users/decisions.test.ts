@@ -140,7 +140,7 @@ describe("users: the list of accounts", () => {
     expect(problems.get("ada")?.reason).to.equal("InvalidPassword");
   });
 
-  it("refuses only the users that do not fit", () => {
+  it("rejects only the users that do not fit", () => {
     const sshKeys = Array.from({ length: 16 }, (_, at) => `ssh-rsa ${"A".repeat(2000)} ${at}`);
     const { list, problems } = render(Array.from({ length: 40 }, (_, at) => user(`u${at}`, { sshKeys })));
     expect(JSON.stringify(list.accounts).length).to.be.within(MAX_LIST_BYTES * 0.9, MAX_LIST_BYTES);

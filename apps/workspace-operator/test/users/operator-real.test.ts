@@ -35,7 +35,7 @@ const inNamespace = (name: string) => ({ name, namespace: NAMESPACE });
 const until = (what: string, check: () => Promise<unknown>) =>
   waitFor(check, { what, timeoutMs: 60_000, everyMs: 100 });
 
-describe("users: the operator with its own rights, on a real API server", function () {
+describe("users: the operator with its own permissions, on a real API server", function () {
   this.timeout(400_000);
   let api: ApiServer;
   let admin: KubeClient;
@@ -110,7 +110,7 @@ describe("users: the operator with its own rights, on a real API server", functi
       { fieldManager: "test", force: true },
     );
 
-  it("refuses invalid and reserved names in the schema", async () => {
+  it("rejects invalid and reserved names in the schema", async () => {
     for (const name of ["root", "ceph", "mysql", "systemd-x", "cluster-os-admins"]) {
       expect(await refusal(add(name))).to.include("reserved for a system user");
       expect(await refusal(add("fine", { loginName: name }))).to.include("reserved for a system user");
@@ -161,7 +161,7 @@ describe("users: the operator with its own rights, on a real API server", functi
     await hasUid("ada", 10_000);
   });
 
-  it("refuses to change a uid or a login name", async () => {
+  it("rejects a change of a uid or a login name", async () => {
     await add("eve_", { uid: 3000 });
     const patch = (name: string, spec: object | null) =>
       refusal(admin.patch(USERS, clusterUserObject(name, {}).metadata, { spec }));

@@ -66,7 +66,7 @@ describe("volumes", () => {
     expect(missingStorageClass([CLASS])).to.equal(undefined);
   });
 
-  it("creates no volume before the quota is set, and says why", () => {
+  it("creates no volume before the quota is set, and reports why", () => {
     const report = { ...REPORT, volumes: [{ name: "pvc-1", usedBytes: 0, message: "No space left" }] };
     const { actions, notices, volumes } = plan({ claims: [claimOf()], report });
     expect({ actions, volumes }).to.eql({ actions: [], volumes: [{ name: "pvc-1", quotaBytes: GIB }] });
@@ -80,7 +80,7 @@ describe("volumes", () => {
     "at most 4Pi": { resources: { requests: { storage: "1Ei" } } },
     "does not exist": { storageClassName: "deleted" },
   })) {
-    it(`refuses a claim: ${note}`, () => {
+    it(`rejects a claim: ${note}`, () => {
       const { volumes, notices } = plan({ claims: [claimOf(spec)] });
       expect(volumes).to.eql([]);
       expect(notices[0]?.note).to.include(note);
