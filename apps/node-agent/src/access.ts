@@ -98,18 +98,18 @@ export class Access implements Disposable {
       commonName: agentUser(name),
       organizations: [AGENTS_GROUP],
     });
-    const answer = await askForCertificate(csrPem, signal);
-    checkCertificate(answer.certificatePem, name, keyPem);
-    const validity = { receivedAt: clock.wallTime(), expiresAt: answer.expiresAt };
+    const response = await askForCertificate(csrPem, signal);
+    checkCertificate(response.certificatePem, name, keyPem);
+    const validity = { receivedAt: clock.wallTime(), expiresAt: response.expiresAt };
     const renewInMs = renewalDelayMs(validity, rng);
     // Uses the monotonic clock, so that a step of the wall clock does not delay the renewal.
     this.#renewAt = clock.now() + renewInMs;
     logger.info("obtained a client certificate", {
       node: name,
-      server: answer.server,
+      server: response.server,
       renewInSeconds: Math.round(renewInMs / 1000),
     });
-    const { server, caPem, certificatePem } = answer;
+    const { server, caPem, certificatePem } = response;
     this.#credentials = { server, caPem, certificatePem, keyPem, nodeName: name };
     return openKube(this.#credentials);
   }

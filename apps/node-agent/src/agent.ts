@@ -66,7 +66,7 @@ const ROLE_REPORT_MS = 2000;
  * status. The loops of the installed roles run beside them.
  */
 export async function runAgent(options: AgentOptions, signal: AbortSignal): Promise<void> {
-  const { bootstrap, machine, clock, rng, logger, timeoutScale = 1 } = options;
+  const { bootstrap, machine: host, clock, rng, logger, timeoutScale = 1 } = options;
   const pace = { ...PACE, ...options.pace };
   using access: Access = new Access({
     nodeName: async (until) => (await bootstrap.status(until)).name,
@@ -83,7 +83,7 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
   using watches = new Watches({ clock, rng, logger });
   const roles = new Roles({ clock, rng, logger });
   const reporter = new Reporter({
-    machine,
+    machine: host,
     bootstrapStatus: (until) => bootstrap.status(until),
     roles: () => roles.reports(),
     pollMs: pace.reportMs * timeoutScale,

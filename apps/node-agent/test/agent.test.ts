@@ -121,11 +121,11 @@ describe("node-agent on a real API server", function () {
     ]);
   }
 
-  const reported = (what: string, look: (node: ClusterNodeObject) => boolean): Promise<ClusterNodeObject> =>
+  const reported = (what: string, check: (node: ClusterNodeObject) => boolean): Promise<ClusterNodeObject> =>
     waitFor(
       async () => {
         const node = await readNode();
-        return look(node) && node;
+        return check(node) && node;
       },
       { what, timeoutMs: 30_000, everyMs: 200 },
     );
@@ -201,11 +201,11 @@ describe("node-agent on a real API server", function () {
       },
     });
     await kubectl(["patch", "cn", NODE_NAME, "--type=merge", "-p", '{"spec":{"unschedulable":true}}']);
-    const isSilent = (one: Condition): boolean =>
+    const isIsolated = (one: Condition): boolean =>
       one.reason === "MostPeersSilent" && one.observedGeneration === 2;
     const node = await reported(
       "the change",
-      ({ status: seen }) => seen?.conditions?.some(isSilent) ?? false,
+      ({ status: seen }) => seen?.conditions?.some(isIsolated) ?? false,
     );
     expect(node.status?.mesh?.peers?.[0]).to.include({ connected: false });
     expect(node.status?.observedGeneration).to.equal(2);
@@ -334,8 +334,8 @@ describe("node-agent on a real API server", function () {
         return role();
       };
       agent = start({ storage: open });
-      const until = (what: string, look: () => boolean | undefined) =>
-        waitFor(look, { what, timeoutMs: 30_000, everyMs: 5 });
+      const until = (what: string, check: () => boolean | undefined) =>
+        waitFor(check, { what, timeoutMs: 30_000, everyMs: 5 });
       const value = () => watches[0]?.value?.data?.["value"];
       await until("the first value", () => value() === "1");
       const before = issued;
@@ -344,7 +344,7 @@ describe("node-agent on a real API server", function () {
       expect([...seen]).to.deep.equal(["1"]);
       await write("2");
       await until("the second value", () => value() === "2");
-      await until("the refusal", () => watches[1]?.isRefused);
+      await until("the denial", () => watches[1]?.isRefused);
       expect(watches.map(({ hasSynced }) => hasSynced)).to.deep.equal([true, false]);
     });
 

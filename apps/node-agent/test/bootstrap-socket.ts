@@ -14,22 +14,22 @@ export interface BootstrapSocket extends AsyncDisposable {
   readonly path: string;
 }
 
-/** A bootstrap's socket that answers what node-agent asks, over real HTTP. */
-export async function listenAsBootstrap(answers: {
-  /** Where to listen; a path that was used before, or else a new one. */
+/** Serves the requests that node-agent sends to bootstrap's socket, over real HTTP. */
+export async function listenAsBootstrap(handlers: {
+  /** The socket's path. By default a new one is created. */
   readonly path?: string | undefined;
   readonly status: () => NodeStatus;
   readonly certificate: (csrPem: string) => Promise<AgentCertificateAnswer>;
 }): Promise<BootstrapSocket> {
-  const path = answers.path ?? join(await mkdtemp(join(tmpdir(), "bootstrap-socket-")), "bootstrap.sock");
+  const path = handlers.path ?? join(await mkdtemp(join(tmpdir(), "bootstrap-socket-")), "bootstrap.sock");
   await mkdir(dirname(path), { recursive: true });
   const server = createServer((request, response) => {
-    const answer = async (): Promise<unknown> => {
-      if (request.url === LOCAL_API.status.path) return answers.status();
+    const respond = async (): Promise<unknown> => {
+      if (request.url === LOCAL_API.status.path) return handlers.status();
       const { csrPem } = AgentCertificateRequest.parse(JSON.parse(await text(request)));
-      return answers.certificate(csrPem);
+      return handlers.certificate(csrPem);
     };
-    answer().then(
+    respond().then(
       (body) => response.end(JSON.stringify(body)),
       (error: unknown) => response.writeHead(503).end(JSON.stringify({ error: String(error) })),
     );

@@ -20,12 +20,12 @@ function openssl(args: readonly string[], input: string): string {
 }
 
 describe("certificate", () => {
-  let folder: string;
-  before(() => (folder = mkdtempSync(join(tmpdir(), "certificate-"))));
-  after(() => rmSync(folder, { recursive: true }));
+  let directory: string;
+  before(() => (directory = mkdtempSync(join(tmpdir(), "certificate-"))));
+  after(() => rmSync(directory, { recursive: true }));
 
   function issue(subject: string, keyPem: string): string {
-    const key = join(folder, "key.pem");
+    const key = join(directory, "key.pem");
     writeFileSync(key, keyPem, { mode: 0o600 });
     return openssl(["req", "-x509", "-key", key, "-subj", subject, "-days", "1"], "");
   }

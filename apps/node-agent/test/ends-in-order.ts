@@ -1,10 +1,10 @@
-/** A process that is asked to end while a program of its own runs. */
+/** A process that gets a termination signal while its child process runs. */
 import { onShutdown } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 
 const stopping = new AbortController();
 onShutdown(() => stopping.abort());
-const program = execa("sleep", ["60"], { cancelSignal: stopping.signal, reject: false });
+const child = execa("sleep", ["60"], { cancelSignal: stopping.signal, reject: false });
 console.log("runs");
-await program;
-console.log("ends in order");
+await child;
+console.log("exited cleanly");

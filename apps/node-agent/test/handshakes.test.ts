@@ -8,71 +8,71 @@ const SECOND = 1_000;
 const HOUR = 3_600 * SECOND;
 
 /** One peer. The times are in seconds: the monotonic clock, the wall clock's offset, and the handshake. */
-class Scene {
+class Fixture {
   readonly handshakes = new Handshakes();
 
-  look(at: number, offset: number, handshake: number | undefined): MeshStatus {
+  observe(at: number, offset: number, handshake: number | undefined): MeshStatus {
     const wallTimeMs = NOW_MS + at * SECOND + offset;
     const peer = { name: "n-b", address: "10.86.0.2", isAlive: true, rxBytes: 0, txBytes: 0 };
     const lastHandshakeMs = handshake === undefined ? undefined : NOW_MS + handshake * SECOND;
     const peers = [{ ...peer, ...(lastHandshakeMs !== undefined && { lastHandshakeMs }) }];
     const mesh = { interface: "cos0", implementation: "kernel" as const, peers };
     const corrected = this.handshakes.correct(mesh, at * SECOND, wallTimeMs);
-    this.isSilent = meshReach(corrected, wallTimeMs).silent.length > 0;
+    this.isUnreachable = meshReach(corrected, wallTimeMs).silent.length > 0;
     this.report = meshReport(corrected, wallTimeMs);
     return corrected;
   }
 
-  isSilent = false;
+  isUnreachable = false;
   report: unknown;
 }
 
 describe("handshake times on the monotonic clock", () => {
   it("keeps a peer connected when the wall clock is stepped forward", () => {
-    const scene = new Scene();
-    scene.look(0, 0, -10);
-    scene.look(5, HOUR, -10);
-    expect(scene.isSilent).to.equal(false);
+    const fixture = new Fixture();
+    fixture.observe(0, 0, -10);
+    fixture.observe(5, HOUR, -10);
+    expect(fixture.isUnreachable).to.equal(false);
     // A new handshake counts, whatever the wall clock shows.
-    scene.look(120, HOUR, 118);
-    scene.look(250, HOUR, 118);
-    expect(scene.isSilent).to.equal(false);
+    fixture.observe(120, HOUR, 118);
+    fixture.observe(250, HOUR, 118);
+    expect(fixture.isUnreachable).to.equal(false);
   });
 
   for (const [what, offset] of [
-    ["as it is", 0],
+    ["unchanged", 0],
     ["set ahead", HOUR],
     ["set back", -HOUR],
   ] as const)
     it(`reports a peer as unreachable once, three minutes after its last handshake, with the wall clock ${what}`, () => {
-      const scene = new Scene();
-      scene.look(0, 0, -10);
-      scene.look(169, offset, -10);
-      expect(scene.isSilent).to.equal(false);
-      scene.look(171, offset, -10);
-      expect(scene.isSilent).to.equal(true);
-      const { report } = scene;
-      scene.look(900, offset, -10);
-      expect(scene.report).to.deep.equal(report);
+      const fixture = new Fixture();
+      fixture.observe(0, 0, -10);
+      fixture.observe(169, offset, -10);
+      expect(fixture.isUnreachable).to.equal(false);
+      fixture.observe(171, offset, -10);
+      expect(fixture.isUnreachable).to.equal(true);
+      const { report } = fixture;
+      fixture.observe(900, offset, -10);
+      expect(fixture.report).to.deep.equal(report);
     });
 
   it("keeps a handshake for three minutes after the interface was recreated", () => {
-    const scene = new Scene();
-    scene.look(0, 0, -10);
-    const { report } = scene;
-    scene.look(5, 0, undefined);
-    expect(scene.report).to.deep.equal(report);
-    scene.look(169, 0, undefined);
-    expect(scene.isSilent).to.equal(false);
-    scene.look(171, 0, undefined);
-    expect(scene.isSilent).to.equal(true);
+    const fixture = new Fixture();
+    fixture.observe(0, 0, -10);
+    const { report } = fixture;
+    fixture.observe(5, 0, undefined);
+    expect(fixture.report).to.deep.equal(report);
+    fixture.observe(169, 0, undefined);
+    expect(fixture.isUnreachable).to.equal(false);
+    fixture.observe(171, 0, undefined);
+    expect(fixture.isUnreachable).to.equal(true);
   });
 
   it("treats a peer as unreachable if its first observed handshake is old or missing", () => {
-    const scene = new Scene();
-    scene.look(0, 0, -200);
-    expect(scene.isSilent).to.equal(true);
-    scene.look(5, 0, undefined);
-    expect(scene.isSilent).to.equal(true);
+    const fixture = new Fixture();
+    fixture.observe(0, 0, -200);
+    expect(fixture.isUnreachable).to.equal(true);
+    fixture.observe(5, 0, undefined);
+    expect(fixture.isUnreachable).to.equal(true);
   });
 });

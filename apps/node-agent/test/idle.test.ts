@@ -63,7 +63,7 @@ describe("an agent with every role", function () {
   this.timeout(120_000);
   const stopping = new AbortController();
   const resources = new AsyncDisposableStack();
-  /** The period that each loop's last round asked for. */
+  /** The period that each loop's last round returned. */
   const periods = new Map<string, number>();
   const count = { rounds: 0, processes: 0 };
   const hostEvents = new Notifier();
@@ -97,7 +97,7 @@ describe("an agent with every role", function () {
   }
 
   function slurm(context: RoleContext): NodeRole {
-    const machine = {
+    const driver = {
       events: { host: hostEvents.trigger, slurmd: NEVER, slurmctld: NEVER },
       observe: async () => observed,
       invalidate: onSpawn,
@@ -107,7 +107,7 @@ describe("an agent with every role", function () {
     } satisfies Partial<SlurmMachine>;
     const state = { observe: () => copy("follows"), changed: NEVER, [Symbol.asyncDispose]: async () => {} };
     return slurmRole(context, {
-      machine: machine as unknown as SlurmMachine,
+      machine: driver as unknown as SlurmMachine,
       state: state as unknown as SlurmState,
       host: files,
     });
@@ -191,14 +191,14 @@ describe("an agent with every role", function () {
         },
         openKube: () => {
           const client = new KubeClient(api.connection);
-          const seenOf = (node: ClusterNodeObject): SeenNode => ({ generation: 1, status: node.status });
+          const toObserved = (node: ClusterNodeObject): SeenNode => ({ generation: 1, status: node.status });
           const ownLease = { name: agentLeaseName(NODE_NAME), namespace: NAMESPACE };
           return {
             client,
-            readNode: async () => seenOf(await client.get(CLUSTER_NODES, { name: NODE_NAME })),
+            readNode: async () => toObserved(await client.get(CLUSTER_NODES, { name: NODE_NAME })),
             applyStatus: async (next) => {
               const node = await client.get(CLUSTER_NODES, { name: NODE_NAME });
-              return seenOf(
+              return toObserved(
                 await client.replace(CLUSTER_NODES, { ...node, status: next }, { subresource: "status" }),
               );
             },

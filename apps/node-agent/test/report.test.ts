@@ -89,14 +89,14 @@ describe("MeshConnected", () => {
   }[] = [
     { name: "no interface", reach: undefined, expected: "Unknown MeshUnknown" },
     { name: "alone", reach: { expected: 0, silent: [] }, expected: "True NoPeers" },
-    { name: "all there", reach: { expected: 4, silent: [] }, expected: "True AllPeersConnected" },
+    { name: "all reachable", reach: { expected: 4, silent: [] }, expected: "True AllPeersConnected" },
     {
       name: "one of four unreachable",
       reach: { expected: 4, silent: names(1) },
       expected: "True SomePeersSilent",
     },
-    { name: "half silent", reach: { expected: 4, silent: names(2) }, expected: "True SomePeersSilent" },
-    { name: "most silent", reach: { expected: 4, silent: names(3) }, expected: "False MostPeersSilent" },
+    { name: "half unreachable", reach: { expected: 4, silent: names(2) }, expected: "True SomePeersSilent" },
+    { name: "most unreachable", reach: { expected: 4, silent: names(3) }, expected: "False MostPeersSilent" },
     {
       name: "the only peer unreachable",
       reach: { expected: 1, silent: names(1) },
@@ -157,8 +157,8 @@ describe("KubernetesReady", () => {
   ];
   for (const { name, state, kubelet, expected } of cases) {
     it(`${name}: ${expected}`, () => {
-      const judged = judgeKubernetes(state, kubelet);
-      expect(judged ? `${judged.status} ${judged.reason}` : "as before").to.equal(expected);
+      const condition = judgeKubernetes(state, kubelet);
+      expect(condition ? `${condition.status} ${condition.reason}` : "as before").to.equal(expected);
     });
   }
 });
@@ -170,8 +170,8 @@ describe("SlurmRegistered", () => {
     readonly slurm: Parameters<typeof judgeSlurm>[0];
     readonly expected: string;
   }[] = [
-    { name: "no part in SLURM", slurm: undefined, expected: "as before" },
-    { name: "SLURM did not say", slurm: { slurmd }, expected: "as before" },
+    { name: "does not participate in SLURM", slurm: undefined, expected: "as before" },
+    { name: "no state from slurmctld", slurm: { slurmd }, expected: "as before" },
     {
       name: "slurmd cannot run",
       slurm: { slurmd: { state: "Stopped", message: "no key yet" } },
@@ -200,10 +200,10 @@ describe("SlurmRegistered", () => {
   ];
   for (const { name, slurm, expected } of cases) {
     it(`${name}: ${expected}`, () => {
-      const judged = judgeSlurm(slurm);
-      expect(judged ? `${judged.status} ${judged.reason}: ${judged.message}` : "as before").to.equal(
-        expected,
-      );
+      const condition = judgeSlurm(slurm);
+      expect(
+        condition ? `${condition.status} ${condition.reason}: ${condition.message}` : "as before",
+      ).to.equal(expected);
     });
   }
 });
@@ -290,7 +290,7 @@ describe("status", () => {
   const changes: readonly { readonly name: string; readonly change: Partial<ReportObserved> }[] = [
     { name: "a role", change: { node: nodeStatus({ roles: ["worker"] }) } },
     { name: "an address", change: { node: nodeStatus({ underlayAddresses: ["fe80::2"] }) } },
-    { name: "a processor", change: { capabilities: { ...CAPABILITIES, cpu: 15 } } },
+    { name: "a CPU", change: { capabilities: { ...CAPABILITIES, cpu: 15 } } },
     {
       name: "a peer",
       change: {

@@ -14,27 +14,27 @@ class InMemoryKube implements Pick<AgentKube, "readNode" | "applyStatus"> {
   generation = 1;
   reads = 0;
   writes = 0;
-  isAway = false;
+  isDown = false;
 
   async readNode() {
     this.reads += 1;
-    return this.#answer();
+    return this.#response();
   }
 
   async applyStatus(status: ClusterNodeStatus) {
-    this.#reach();
+    this.#requireUp();
     this.writes += 1;
     this.status = status;
-    return this.#answer();
+    return this.#response();
   }
 
-  #answer() {
-    this.#reach();
+  #response() {
+    this.#requireUp();
     return { generation: this.generation, status: this.status };
   }
 
-  #reach(): void {
-    if (this.isAway) throw new KubeError("the API is away", {});
+  #requireUp(): void {
+    if (this.isDown) throw new KubeError("the API is down", {});
   }
 }
 
@@ -58,15 +58,15 @@ describe("reporter", () => {
     reporter = start();
   });
 
-  /** Repeats the round, as node-agent does after its start. */
-  function start(machine = {}): Reporter {
+  /** Creates a reporter, as node-agent does at its start. */
+  function start(overrides = {}): Reporter {
     return new Reporter({
       machine: {
         capabilities: async () => CAPABILITIES,
         versions: async () => VERSIONS,
         isKubeletHealthy: async () => true,
         clock: async () => chrony,
-        ...machine,
+        ...overrides,
       },
       bootstrapStatus: async () => {
         if (!node) throw new Error("bootstrap is not running");
@@ -131,7 +131,7 @@ describe("reporter", () => {
   });
 
   for (const { what, tracking } of [
-    { what: "is silent", tracking: undefined },
+    { what: "does not respond", tracking: undefined },
     { what: "has no source", tracking: { source: undefined, isOwnClock: false, stratum: 0, offsetMs: 0 } },
   ]) {
     it(`reports a chrony that ${what} in two queries, but not one that restarts`, async () => {
@@ -216,9 +216,9 @@ describe("reporter", () => {
   it("fails while the API is down, and reads the ClusterNode again afterwards", async () => {
     await rounds(1);
     node = nodeStatus({ label: "rack4" });
-    kube.isAway = true;
+    kube.isDown = true;
     expect(await reporter.round(kube, signal).catch((error: unknown) => error)).to.be.instanceOf(KubeError);
-    kube.isAway = false;
+    kube.isDown = false;
     const { reads } = kube;
     await rounds(1);
     expect(kube.reads).to.equal(reads + 1);

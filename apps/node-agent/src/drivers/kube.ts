@@ -38,10 +38,10 @@ export function openKube(credentials: Credentials, options: OpenOptions): AgentK
   const lease = { name: agentLeaseName(name), namespace: NAMESPACE };
   return {
     client,
-    readNode: async (signal) => seen(await client.get(CLUSTER_NODES, { name }, { signal })),
+    readNode: async (signal) => toObservedNode(await client.get(CLUSTER_NODES, { name }, { signal })),
     applyStatus: async (status, signal) => {
       const options = { fieldManager: FIELD_MANAGER, force: true, subresource: "status", signal };
-      return seen(await client.apply(CLUSTER_NODES, { ...node, status }, options));
+      return toObservedNode(await client.apply(CLUSTER_NODES, { ...node, status }, options));
     },
     renewLease: async (wallTimeMs, signal) => {
       const renewTime = microTime(wallTimeMs);
@@ -53,6 +53,6 @@ export function openKube(credentials: Credentials, options: OpenOptions): AgentK
   };
 }
 
-function seen({ metadata, status }: ClusterNodeObject): SeenNode {
+function toObservedNode({ metadata, status }: ClusterNodeObject): SeenNode {
   return { generation: metadata.generation ?? 0, status };
 }

@@ -4,14 +4,14 @@ import { systemUnits } from "@cluster-os/host";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 
 /** The kubelet's drop-in directory. It is emptied when Kubernetes is removed from the node. */
-const FOLDER = "/var/lib/cluster-os/kubelet.conf.d";
+const DROP_IN_DIRECTORY = "/var/lib/cluster-os/kubelet.conf.d";
 /**
  * The drop-in directory of k3s. Its kubelet shares a process with the API server, so it is not restarted, and reads this at its
  * next start.
  */
-const FOLDER_OF_K3S = "/var/lib/rancher/k3s/agent/etc/kubelet.conf.d";
+const K3S_DROP_IN_DIRECTORY = "/var/lib/rancher/k3s/agent/etc/kubelet.conf.d";
 
-const ADDITION = "50-slurm-jobs.conf";
+const DROP_IN = "50-slurm-jobs.conf";
 /** The drop-in that the kubelet was started with. It is written after the restart, so an interrupted change is repeated. */
 const STARTED_WITH = "50-slurm-jobs.started-with";
 
@@ -22,41 +22,41 @@ export interface Kubelet {
 }
 
 /** This node's kubelet. With k3s, it cannot be restarted separately. */
-export async function localKubelet(folderOfK3s = FOLDER_OF_K3S): Promise<Kubelet> {
-  const isK3s = await stat(folderOfK3s).then(
+export async function localKubelet(k3sDirectory = K3S_DROP_IN_DIRECTORY): Promise<Kubelet> {
+  const isK3s = await stat(k3sDirectory).then(
     () => true,
     () => false,
   );
-  if (isK3s) return { folder: folderOfK3s, restart: () => Promise.resolve() };
+  if (isK3s) return { folder: k3sDirectory, restart: () => Promise.resolve() };
   return {
-    folder: FOLDER,
+    folder: DROP_IN_DIRECTORY,
     restart: (signal) => systemUnits.command("try-restart", "kubelet.service", { signal, wait: false }),
   };
 }
 
 /** The configured reservation. Undefined if there is none; empty if the kubelet has yet to be restarted with it. */
-export async function observeReservation({ folder }: Kubelet): Promise<string | undefined> {
-  const [addition, startedWith] = await Promise.all(
-    [ADDITION, STARTED_WITH].map((name) => readFileIfExists(join(folder, name))),
+export async function observeReservation({ folder: directory }: Kubelet): Promise<string | undefined> {
+  const [dropIn, startedWith] = await Promise.all(
+    [DROP_IN, STARTED_WITH].map((name) => readFileIfExists(join(directory, name))),
   );
-  const text = addition?.toString("utf8");
+  const text = dropIn?.toString("utf8");
   return text === startedWith?.toString("utf8") ? text : "";
 }
 
 /** Configures the kubelet with `text`, a partial KubeletConfiguration. */
 export async function reserve(
-  { folder, restart }: Kubelet,
+  { folder: directory, restart }: Kubelet,
   text: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await mkdir(folder, { recursive: true });
-  await writeFileIfChanged(join(folder, ADDITION), text, { mode: 0o644 });
+  await mkdir(directory, { recursive: true });
+  await writeFileIfChanged(join(directory, DROP_IN), text, { mode: 0o644 });
   await restart(signal);
-  await writeFileIfChanged(join(folder, STARTED_WITH), text, { mode: 0o644 });
+  await writeFileIfChanged(join(directory, STARTED_WITH), text, { mode: 0o644 });
 }
 
-export async function release({ folder, restart }: Kubelet, signal: AbortSignal): Promise<void> {
-  await rm(join(folder, ADDITION), { force: true });
+export async function release({ folder: directory, restart }: Kubelet, signal: AbortSignal): Promise<void> {
+  await rm(join(directory, DROP_IN), { force: true });
   await restart(signal);
-  await rm(join(folder, STARTED_WITH), { force: true });
+  await rm(join(directory, STARTED_WITH), { force: true });
 }

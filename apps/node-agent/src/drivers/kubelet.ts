@@ -7,9 +7,9 @@ const TIMEOUT_MS = 2000;
 
 /** Whether the kubelet passes its health check. A timeout counts as a failure. It avoids fetch, which costs 5 MB of memory. */
 export async function isKubeletHealthy(url: string, signal: AbortSignal, timeoutScale = 1): Promise<boolean> {
-  const ends = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS * timeoutScale)]);
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS * timeoutScale)]);
   const isHealthy = await new Promise<boolean>((resolve) => {
-    const request = get(url, { signal: ends, agent: false });
+    const request = get(url, { signal: deadline, agent: false });
     request.on("error", () => resolve(false));
     request.on("response", (response) => {
       response.on("error", () => resolve(false)).resume();

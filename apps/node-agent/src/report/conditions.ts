@@ -14,14 +14,14 @@ export function judgeMesh(reach: MeshReach | undefined): Judgement {
   const type = "MeshConnected";
   if (!reach)
     return { type, status: "Unknown", reason: "MeshUnknown", message: "bootstrap reports no mesh interface" };
-  const { expected, silent } = reach;
+  const { expected, silent: unreachable } = reach;
   if (expected === 0) return { type, status: "True", reason: "NoPeers", message: "no other node is alive" };
-  if (silent.length === 0) {
+  if (unreachable.length === 0) {
     return { type, status: "True", reason: "AllPeersConnected", message: "all live peers are connected" };
   }
-  const message = `no WireGuard handshake for three minutes with ${listOf(silent)}`;
+  const message = `no WireGuard handshake for three minutes with ${listOf(unreachable)}`;
   // One unreachable peer suggests a fault on that peer. If most are unreachable, the fault is on this node.
-  const isIsolated = silent.length * 2 > expected;
+  const isIsolated = unreachable.length * 2 > expected;
   return isIsolated
     ? { type, status: "False", reason: "MostPeersSilent", message }
     : { type, status: "True", reason: "SomePeersSilent", message };

@@ -33,10 +33,10 @@ export function changedParts(
  */
 function withoutLeftovers(current: unknown, wanted: unknown): unknown {
   if (!isObject(current)) return current;
-  const said = isObject(wanted) ? wanted : {};
+  const wantedObject = isObject(wanted) ? wanted : {};
   const kept = Object.entries(current)
-    .map(([name, value]) => [name, withoutLeftovers(value, said[name])] as const)
-    .filter(([name, value]) => said[name] !== undefined || !isEmpty(value));
+    .map(([name, value]) => [name, withoutLeftovers(value, wantedObject[name])] as const)
+    .filter(([name, value]) => wantedObject[name] !== undefined || !isEmpty(value));
   return Object.fromEntries(kept);
 }
 

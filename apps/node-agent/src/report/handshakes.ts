@@ -7,20 +7,20 @@ import { SESSION_MS } from "./mesh.ts";
  * would look old, and a healthy node would report that it is cut off.
  */
 export class Handshakes {
-  #heard: ReadonlyMap<string, { readonly toldMs: number; readonly at: Instant }> = new Map();
+  #handshakes: ReadonlyMap<string, { readonly reportedMs: number; readonly at: Instant }> = new Map();
 
   /** Returns the mesh with its handshake times adjusted to the current wall clock, as far as their true age is known. */
   correct(mesh: MeshStatus, now: Instant, wallTimeMs: number): MeshStatus {
-    this.#heard = new Map(
-      mesh.peers.flatMap(({ name, lastHandshakeMs: toldMs }) => {
-        const before = this.#heard.get(name);
+    this.#handshakes = new Map(
+      mesh.peers.flatMap(({ name, lastHandshakeMs: reportedMs }) => {
+        const before = this.#handshakes.get(name);
         // A recreated interface has no record of earlier handshakes.
-        if (toldMs === undefined) return before ? [[name, before]] : [];
-        if (before?.toldMs === toldMs) return [[name, before]];
+        if (reportedMs === undefined) return before ? [[name, before]] : [];
+        if (before?.reportedMs === reportedMs) return [[name, before]];
         // A handshake that is new since the last poll is no older than that poll. For the first one, only the wall clock gives its
         // age.
-        const at = before ? now : now - Math.max(0, wallTimeMs - toldMs);
-        return [[name, { toldMs, at }]];
+        const at = before ? now : now - Math.max(0, wallTimeMs - reportedMs);
+        return [[name, { reportedMs, at }]];
       }),
     );
     return { ...mesh, peers: mesh.peers.map((peer) => this.#corrected(peer, now, wallTimeMs)) };
@@ -31,11 +31,11 @@ export class Handshakes {
     now: Instant,
     wallTimeMs: number,
   ): MeshStatus["peers"][number] {
-    const heard = this.#heard.get(peer.name);
-    if (!heard) return peer;
-    if (now - heard.at < SESSION_MS) return { ...peer, lastHandshakeMs: wallTimeMs };
+    const handshake = this.#handshakes.get(peer.name);
+    if (!handshake) return peer;
+    if (now - handshake.at < SESSION_MS) return { ...peer, lastHandshakeMs: wallTimeMs };
     // Keeps WireGuard's value, so that the status does not change, unless it is in the future or has only just passed.
-    if (wallTimeMs - heard.toldMs >= SESSION_MS) return peer;
+    if (wallTimeMs - handshake.reportedMs >= SESSION_MS) return peer;
     const { lastHandshakeMs: _, ...unknown } = peer;
     return unknown;
   }

@@ -46,9 +46,9 @@ export function meshReport(mesh: MeshStatus, wallTimeMs: number): MeshReport {
 }
 
 export function meshReach(mesh: MeshStatus, wallTimeMs: number): MeshReach {
-  const living = mesh.peers.filter(({ isAlive }) => isAlive);
-  const silent = living.filter(({ lastHandshakeMs }) => !isFresh(lastHandshakeMs, wallTimeMs));
-  return { expected: living.length, silent: silent.map(({ name }) => name).sort() };
+  const live = mesh.peers.filter(({ isAlive }) => isAlive);
+  const unreachable = live.filter(({ lastHandshakeMs }) => !isFresh(lastHandshakeMs, wallTimeMs));
+  return { expected: live.length, silent: unreachable.map(({ name }) => name).sort() };
 }
 
 function isFresh(lastHandshakeMs: number | undefined, wallTimeMs: number): boolean {

@@ -17,7 +17,7 @@ import { refusedRoles } from "./refusal.ts";
 import { releasedCapabilities } from "./released-capabilities.ts";
 import { planStatus, type ReportObserved, type RoleReport } from "./status.ts";
 
-/** What the reporter reads from the node. */
+/** What the reporter reads from the host. */
 export interface MachineReader extends ClockSource {
   readonly capabilities: () => Promise<NodeCapabilities>;
   readonly versions: () => Promise<MachineVersions>;
@@ -47,8 +47,8 @@ const CAPABILITIES_MS = 60_000;
 const BOOTSTRAP_MS = 10_000;
 /** A restart of bootstrap takes seconds; only a longer outage is reported. */
 const STALE_MS = 30_000;
-/** A role's status that the API server refused is sent again after this time. The CRD may have been upgraded by then. */
-const REFUSED_MS = 30_000;
+/** A role's status that the API server rejected is sent again after this time. The CRD may have been upgraded by then. */
+const REJECTED_MS = 30_000;
 
 type ReporterKube = Pick<AgentKube, "readNode" | "applyStatus">;
 
@@ -69,7 +69,7 @@ export class Reporter {
   readonly #clock: ClockMonitor;
   readonly #handshakes = new Handshakes();
   readonly #node: Cached<SeenNode>;
-  readonly #refusedAt = new Map<RoleName | "capabilities", Instant>();
+  readonly #rejectedAt = new Map<RoleName | "capabilities", Instant>();
   #bootstrap: BootstrapResponse | undefined;
   #mesh: { readonly status: MeshStatus; readonly at: Instant } | undefined;
   /** Whether the mesh's interface was gone, or without any peer, in the last response. */
@@ -102,11 +102,11 @@ export class Reporter {
 
   async #report(kube: ReporterKube, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
-    const seen = await this.#node.get(clock.now(), () => kube.readNode(signal));
-    await this.#showReady(seen);
-    const observed = await this.#observe(seen, signal);
+    const stored = await this.#node.get(clock.now(), () => kube.readNode(signal));
+    await this.#showReady(stored);
+    const observed = await this.#observe(stored, signal);
     const wanted = planStatus(observed, clock.wallTime());
-    if (isReported(wanted, seen.status)) return;
+    if (isReported(wanted, stored.status)) return;
     try {
       this.#node.set(await kube.applyStatus(wanted, signal), clock.now());
     } catch (error) {
@@ -114,62 +114,62 @@ export class Reporter {
       this.#node.forget();
       const sent = observed.roles.filter(({ status }) => status !== undefined).map(({ name }) => name);
       const newer = observed.capabilities.cpuTopology ? (["capabilities"] as const) : [];
-      const refused = refusedRoles(error, [...sent, ...newer]);
-      if (refused.length === 0) throw error;
+      const rejected = refusedRoles(error, [...sent, ...newer]);
+      if (rejected.length === 0) throw error;
       logger.warn("the API server rejected the status of a role; reporting the rest", {
-        roles: refused,
+        roles: rejected,
         error: describeError(error),
       });
-      for (const name of refused) this.#refusedAt.set(name, clock.now());
+      for (const name of rejected) this.#rejectedAt.set(name, clock.now());
       return this.#report(kube, signal);
     }
-    logger.info("updated the ClusterNode status", { changed: changedParts(wanted, seen.status) });
+    logger.info("updated the ClusterNode status", { changed: changedParts(wanted, stored.status) });
   }
 
   async #showReady({ status }: SeenNode): Promise<void> {
-    const { machine, logger } = this.#options;
-    if (!machine.showReady) return;
+    const { machine: host, logger } = this.#options;
+    if (!host.showReady) return;
     const ready = findCondition(status?.conditions, "Ready");
     // A user may be watching the console, so the next round reads the ClusterNode again.
     if (ready?.status !== "True") this.#node.forget();
-    await machine.showReady(ready).catch((error: unknown) => {
+    await host.showReady(ready).catch((error: unknown) => {
       logger.warn("cannot update the status screen", { error: describeError(error) });
     });
   }
 
-  async #observe(seen: SeenNode, signal: AbortSignal): Promise<ReportObserved> {
-    const { machine, clock } = this.#options;
+  async #observe(stored: SeenNode, signal: AbortSignal): Promise<ReportObserved> {
+    const { machine: host, clock } = this.#options;
     const now = clock.now();
     // Some faults are reported only after two polls in a row, so a triggered round must not poll early. Timers are not exact.
     if (!this.#poll || now - this.#poll.at >= 0.9 * this.#options.pollMs) {
-      const isHealthy = await machine.isKubeletHealthy(signal);
+      const isHealthy = await host.isKubeletHealthy(signal);
       if (isHealthy) this.#kubeletHealthyAt = now;
       this.#poll = { at: now, isHealthy, response: await this.#queryBootstrap(signal) };
     }
     const { isHealthy } = this.#poll;
     const { status: node, at } = this.#poll.response;
-    const capabilities = await this.#capabilities.get(now, machine.capabilities);
+    const capabilities = await this.#capabilities.get(now, host.capabilities);
     return {
-      capabilities: this.#isRefused("capabilities") ? releasedCapabilities(capabilities) : capabilities,
-      versions: await this.#versions.get(now, machine.versions),
+      capabilities: this.#isRejected("capabilities") ? releasedCapabilities(capabilities) : capabilities,
+      versions: await this.#versions.get(now, host.versions),
       node: node.mesh ? { ...node, mesh: this.#handshakes.correct(node.mesh, now, clock.wallTime()) } : node,
       isStale: now - at > STALE_MS * this.#options.timeoutScale,
       clock: await this.#clock.observe(signal),
-      roles: this.#options.roles().map((role) => this.#withoutRefused(role)),
+      roles: this.#options.roles().map((role) => this.#withoutRejected(role)),
       kubelet: { isHealthy, unhealthyForMs: now - this.#kubeletHealthyAt },
-      generation: seen.generation,
-      current: seen.status,
+      generation: stored.generation,
+      current: stored.status,
     };
   }
 
-  #withoutRefused(role: RoleReport): RoleReport {
-    return this.#isRefused(role.name) ? { ...role, status: undefined } : role;
+  #withoutRejected(role: RoleReport): RoleReport {
+    return this.#isRejected(role.name) ? { ...role, status: undefined } : role;
   }
 
-  #isRefused(part: RoleName | "capabilities"): boolean {
+  #isRejected(part: RoleName | "capabilities"): boolean {
     const { clock, timeoutScale } = this.#options;
-    const refusedAt = this.#refusedAt.get(part) ?? Number.NEGATIVE_INFINITY;
-    return clock.now() - refusedAt < REFUSED_MS * timeoutScale;
+    const rejectedAt = this.#rejectedAt.get(part) ?? Number.NEGATIVE_INFINITY;
+    return clock.now() - rejectedAt < REJECTED_MS * timeoutScale;
   }
 
   /** The mesh address of a node; undefined if it is not a member. */

@@ -95,18 +95,18 @@ function conditionsOf(observed: ReportObserved, wallTimeMs: number): Condition[]
   const kept = [...NODE_CONDITIONS, ...roles.flatMap(keptConditions)];
   const own = (observed.current?.conditions ?? []).filter(({ type }) => kept.includes(type));
   const reach = node.mesh && !isStale ? meshReach(node.mesh, wallTimeMs) : undefined;
-  const judgements = [
+  const evaluated = [
     judgeMesh(reach),
     judgeKubernetes(node.kubernetes.state, kubelet),
     judgeClock(observed.clock),
     ...roles.flatMap(({ conditions = [] }) => conditions),
   ];
   const nowIso = new Date(Math.floor(wallTimeMs / 1000) * 1000).toISOString().replace(".000Z", "Z");
-  return judgements
-    .filter((judgement) => judgement !== undefined)
+  return evaluated
+    .filter((update) => update !== undefined)
     .reduce(
-      (conditions, judgement) => {
-        return setCondition(conditions, { ...judgement, observedGeneration: generation }, nowIso);
+      (conditions, update) => {
+        return setCondition(conditions, { ...update, observedGeneration: generation }, nowIso);
       },
       carriedOver(own, generation),
     );

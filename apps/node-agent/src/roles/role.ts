@@ -49,9 +49,9 @@ export interface Self {
 
 /** A cache that follows the API across certificate renewals, and keeps its content while the API is down. */
 export interface Watched<T> {
-  /** False until the API has answered once. Until then, a missing object does not mean that it was deleted. */
+  /** False until the API has responded once. Until then, a missing object does not mean that it was deleted. */
   readonly hasSynced: boolean;
-  /** True if it never synced and the API answers Forbidden or NotFound: the cluster's RBAC or CRDs are older than this agent. */
+  /** True if it never synced and the API returns Forbidden or NotFound: the cluster's RBAC or CRDs are older than this agent. */
   readonly isRefused: boolean;
   readonly value: T;
   /** Fires when any of the other fields may have changed. */
@@ -69,7 +69,7 @@ export interface RoleApi {
 }
 
 export interface RoleContext extends RoleApi {
-  /** Rejects if the bootstrap daemon has never answered. */
+  /** Rejects if the bootstrap daemon has never responded. */
   readonly self: (signal: AbortSignal) => Promise<Self>;
   readonly selfChanged: Trigger;
   /** The mesh address of a node; undefined if it is not a member. */

@@ -52,7 +52,7 @@ describe("accounts: plan", () => {
       actions: ["remove-half-account", "add-account", "set-ssh-keys"],
     },
     {
-      name: "a group of the system has the name: that user has no account, the others have",
+      name: "a system group has the name: that user gets no account, and the others do",
       accounts: [],
       groups: [{ name: "operator", gid: 37 }],
       users: [operator, { ...ada, uid: 2001 }],
@@ -117,7 +117,7 @@ describe("accounts: plan", () => {
       problem: "already exists as a local account",
     },
     {
-      name: "a uid is one person's",
+      name: "a uid belongs to one account",
       accounts: [{ ...account, name: "bob", isManaged: false }],
       users: [ada],
       actions: [],
@@ -198,16 +198,16 @@ describe("accounts: plan", () => {
         );
         const { actions, problems } = planAccounts({ accounts: after, groups: [] }, second);
         expect(actions).to.deep.equal([]);
-        const refused = second.filter(({ name }) => problems.some(({ user }) => user === name));
+        const rejected = second.filter(({ name }) => problems.some(({ user }) => user === name));
         const open = after
           .filter(({ isLocked }) => !isLocked)
           .map(({ name, uid, sshKeys }) => ({ name, uid, sshKeys }));
         const desired = second
-          .filter((one) => !refused.includes(one))
+          .filter((one) => !rejected.includes(one))
           .map(({ name, uid, sshKeys }) => ({ name, uid, sshKeys }));
         expect(open).to.have.deep.members([
           ...desired,
-          ...open.filter(({ name }) => refused.some((one) => one.name === name)),
+          ...open.filter(({ name }) => rejected.some((one) => one.name === name)),
         ]);
       }),
     );

@@ -100,7 +100,7 @@ describe("accounts: role", () => {
   let node: TestNode;
   beforeEach(() => void (node = new TestNode()));
 
-  it("changes nothing and holds jobs back until the API has answered", async () => {
+  it("changes nothing and blocks jobs until the API has responded", async () => {
     node.declare([bob]);
     node.secret.isRefused = false;
     expect(await node.pass()).to.deep.equal([]);
@@ -195,7 +195,7 @@ describe("accounts: role", () => {
     });
   }
 
-  it("looks for local files often until it finds some, and reports them", async () => {
+  it("checks for local files often until it finds some, and reports them", async () => {
     node.publish([ada]);
     node.filesFromRun = 2;
     await node.pass();

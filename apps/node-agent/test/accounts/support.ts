@@ -1,7 +1,7 @@
 import type { Account, AccountAction } from "../../src/roles/accounts/plan.ts";
 
 export const PASSWORD = "correct horse";
-/** Of PASSWORD, by the library that the CLI uses. */
+/** The hash of PASSWORD, from the library that the CLI uses. */
 export const HASH = "$2b$04$NUcXXJt3pU.73RrUP1lMYOIiEF/.agl3iaOxcE7DKXueN/VAOw27y";
 
 /** The accounts after an action. */

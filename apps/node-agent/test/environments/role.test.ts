@@ -58,7 +58,7 @@ describe("the environments role", () => {
     return errors.join();
   }
 
-  it("is ready without environments, once the API has answered", async () => {
+  it("is ready without environments, once the API has responded", async () => {
     source.hasSynced = false;
     await round();
     expect(role.isReadyForJobs()).to.equal(false);
@@ -73,7 +73,7 @@ describe("the environments role", () => {
     ["Mounted", "Fetching", "True", false],
     ["Mounted", "Failed", "True", true],
   ] as const) {
-    it(`${isReady ? "starts" : "holds"} slurmd if the default is ${current} and an old version ${old}`, async () => {
+    it(`${isReady ? "starts" : "blocks"} slurmd if the default is ${current} and an old version ${old}`, async () => {
       await round(DESIRED);
       expect(role.isReadyForJobs()).to.equal(false);
       await write(ENVIRONMENTS_REPORT_PATH, {

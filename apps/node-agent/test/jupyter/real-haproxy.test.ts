@@ -16,7 +16,7 @@ import { jupyterHost } from "../../src/roles/jupyter/drivers/host.ts";
 import { HAPROXY_CONFIG, renderHaproxy } from "../../src/roles/jupyter/haproxy.ts";
 
 const LOOPBACK = "127.0.0.1";
-/** The handshake of RFC 6455. haproxy refuses an upgrade without one. */
+/** The handshake of RFC 6455. haproxy rejects an upgrade without one. */
 const WEBSOCKET = { key: "dGhlIHNhbXBsZSBub25jZQ==", accept: "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=" };
 
 async function listen(server = createServer()): Promise<number> {

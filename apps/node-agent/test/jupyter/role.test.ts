@@ -31,12 +31,12 @@ describe("the jupyter role", () => {
   class Node {
     readonly files = new Map<string, string>();
     readonly active = new Set<string>();
-    readonly acts: string[] = [];
+    readonly actions: string[] = [];
     foreignPorts: number[] = [];
     isDead = false;
     isCutOff = false;
     hasSynced = true;
-    refuses = false;
+    failsCommands = false;
     mdnsName = "cluster-os.local";
     role: JupyterRole;
     readonly name: string;
@@ -78,8 +78,8 @@ describe("the jupyter role", () => {
         fileChanged: () => NEVER,
         unitState: (unit) => Promise.resolve(this.active.has(unit) ? "active" : "inactive"),
         actUnit: (verb, unit) => {
-          if (this.refuses) return Promise.reject(new Error("refused"));
-          if (unit === FRONT_DOOR_UNIT) this.acts.push(verb);
+          if (this.failsCommands) return Promise.reject(new Error("refused"));
+          if (unit === FRONT_DOOR_UNIT) this.actions.push(verb);
           if (verb === "stop") this.active.delete(unit);
           else this.active.add(unit);
           return Promise.resolve();
@@ -128,12 +128,12 @@ describe("the jupyter role", () => {
     expect(node.ports).to.deep.equal(["443/tcp", "80/tcp", "5353/udp"]);
     publish({ ...SPEC, announcers: SPEC.announcers.slice(0, 1) });
     await run(4);
-    expect(node.acts).to.deep.equal(["start"]);
+    expect(node.actions).to.deep.equal(["start"]);
     publish({ ...SPEC, cluster: { ...SPEC.cluster, certificate: "NEW" } });
     await run(4);
     secrets.clear();
     await run(2);
-    expect(node.acts).to.deep.equal(["start", "reload", "stop"]);
+    expect(node.actions).to.deep.equal(["start", "reload", "stop"]);
     expect(node.files.size).to.equal(0);
     expect(node.status).to.deep.equal({ frontDoor: "Off" });
     expect(announcing()).to.deep.equal([]);
@@ -150,7 +150,7 @@ describe("the jupyter role", () => {
     node.hasSynced = true;
     await run(2);
     expect(node.files).to.deep.equal(files);
-    expect(node.acts).to.deep.equal(["start"]);
+    expect(node.actions).to.deep.equal(["start"]);
     expect(node.status).to.deep.equal({ frontDoor: "Serving", mdns: "Announcing" });
   });
 
@@ -158,31 +158,31 @@ describe("the jupyter role", () => {
     await run(2);
     publish({ version: 2 });
     expect(await run(2).catch(String)).to.include("stays as it is");
-    expect(nodes[0].acts).to.deep.equal(["start"]);
+    expect(nodes[0].actions).to.deep.equal(["start"]);
   });
 
-  it("leaves ports to other programs, and takes them once they are free", async () => {
+  it("leaves ports to other processes, and takes them once they are free", async () => {
     const [node] = nodes;
     node.foreignPorts = [443, 80];
     await run(20);
     expect(node.status.frontDoor).to.equal("PortInUse");
-    expect([node.acts, node.ports]).to.deep.equal([[], undefined]);
+    expect([node.actions, node.ports]).to.deep.equal([[], undefined]);
     node.foreignPorts = [80];
     await run(20);
     expect(node.status.message).to.include("port 80");
     expect(node.ports).to.deep.equal(["443/tcp", "5353/udp"]);
     node.foreignPorts = [];
     await run(4);
-    expect(node.acts).to.deep.equal(["start", "reload"]);
+    expect(node.actions).to.deep.equal(["start", "reload"]);
     expect(node.ports).to.include("80/tcp");
   });
 
   it("opens no port for a haproxy that does not start, and tries again", async () => {
     const [node] = nodes;
-    node.refuses = true;
+    node.failsCommands = true;
     await run(2);
     expect([node.status.frontDoor, node.ports]).to.deep.equal(["Failed", undefined]);
-    node.refuses = false;
+    node.failsCommands = false;
     await run(14);
     expect(node.status.frontDoor, "before the retry is due").to.equal("Failed");
     await run(2);
@@ -212,7 +212,7 @@ describe("the jupyter role", () => {
     expect(announcing()).to.deep.equal(["a"]);
   });
 
-  it("reports a name that another machine has, until it is free", async () => {
+  it("reports a name that another host has, until it is free", async () => {
     nodes[0].mdnsName = "cluster-os-2.local";
     await run(40);
     expect(nodes[0].status.mdns).to.equal("NameInUse");

@@ -208,95 +208,100 @@ describe("slurm: the controller's configuration", () => {
 });
 
 describe("slurm: the result of a reload of slurmctld", () => {
-  const ended = (code: number, by = 0) =>
+  const exited = (code: number, by = 0) =>
     fencer({ state: "waiting", pid: 0, lastExit: { code, signal: by } });
-  for (const { name, hasAnswered, now, expected } of [
-    { name: "succeeds if confirmed", hasAnswered: true, now: fencer(), expected: "taken" },
-    { name: "is unknown after a timeout", hasAnswered: false, now: fencer() },
-    { name: "is a rejection after an exit", hasAnswered: false, now: ended(1), expected: "refused" },
-    { name: "is a rejection after a crash", hasAnswered: true, now: ended(0, 11), expected: "refused" },
+  for (const { name, hasResponded, now, expected } of [
+    { name: "succeeds if confirmed", hasResponded: true, now: fencer(), expected: "taken" },
+    { name: "is unknown after a timeout", hasResponded: false, now: fencer() },
+    { name: "is a rejection after an exit", hasResponded: false, now: exited(1), expected: "refused" },
+    { name: "is a rejection after a crash", hasResponded: true, now: exited(0, 11), expected: "refused" },
     {
       name: "is a rejection after a restart",
-      hasAnswered: false,
-      now: { ...ended(1), pid: 78 },
+      hasResponded: false,
+      now: { ...exited(1), pid: 78 },
       expected: "refused",
     },
-    { name: "is unknown after fencing", hasAnswered: false, now: ended(0, 9) },
-    { name: "is unknown after a stop", hasAnswered: false, now: undefined },
+    { name: "is unknown after fencing", hasResponded: false, now: exited(0, 9) },
+    { name: "is unknown after a stop", hasResponded: false, now: undefined },
   ])
-    it(name, () => expect(judgeReload(77, hasAnswered, now)).to.equal(expected));
+    it(name, () => expect(judgeReload(77, hasResponded, now)).to.equal(expected));
 });
 
 describe("slurm: the saved state before slurmctld", () => {
-  const taken = (standing: Parameters<typeof copy>[0], observed = READY) => ({
+  const withReplica = (replicaRole: Parameters<typeof copy>[0], observed = READY) => ({
     ...observed,
-    state: copy(standing),
+    state: copy(replicaRole),
   });
   table([
     {
       name: "does not start before the replica is open",
-      observed: taken("closed"),
+      observed: withReplica("closed"),
       desired: DESIRED,
       expected: [],
     },
     {
       name: "does not start without a majority",
-      observed: taken("takes-over"),
+      observed: withReplica("takes-over"),
       desired: DESIRED,
       expected: [],
     },
     {
       name: "does not start if another node leads",
-      observed: taken("outvoted"),
+      observed: withReplica("outvoted"),
       desired: DESIRED,
       expected: [],
     },
-    { name: "starts the takeover", observed: taken("follows"), desired: DESIRED, expected: ["take-over"] },
+    {
+      name: "starts the takeover",
+      observed: withReplica("follows"),
+      desired: DESIRED,
+      expected: ["take-over"],
+    },
     {
       name: "does not restore while slurmctld is stopping",
-      observed: { ...taken("follows"), unit: "deactivating" },
+      observed: { ...withReplica("follows"), unit: "deactivating" },
       desired: DESIRED,
       expected: [],
     },
     {
       name: "does not restore while the fencer is unresponsive",
-      observed: { ...taken("follows"), unit: "active" },
+      observed: { ...withReplica("follows"), unit: "active" },
       desired: DESIRED,
       expected: [],
     },
     {
       name: "restores while the fencer is waiting",
-      observed: taken("follows", WAITS),
+      observed: withReplica("follows", WAITS),
       desired: DESIRED,
       expected: ["take-over"],
     },
     {
       name: "leaves slurmctld running after a restart of node-agent",
-      observed: taken("closed", RUNS),
+      observed: withReplica("closed", RUNS),
       desired: DESIRED,
       expected: [],
     },
     {
       name: "resumes replication from the existing directory",
-      observed: taken("led", RUNS),
+      observed: withReplica("led", RUNS),
       desired: DESIRED,
       expected: ["take-over"],
     },
     {
       name: "leaves slurmctld running while no majority responds",
-      observed: taken("takes-over", RUNS),
+      observed: withReplica("takes-over", RUNS),
       desired: DESIRED,
       expected: [],
     },
     {
       name: "stops if another node has a majority",
-      observed: taken("outvoted", RUNS),
+      observed: withReplica("outvoted", RUNS),
       desired: DESIRED,
       expected: ["stop-controller"],
     },
     {
       name: "stops if the local replica was lost",
-      observed: taken("follows", RUNS),
+      observed: withReplica("follows", RUNS),
       desired: DESIRED,
       expected: ["stop-controller"],
     },

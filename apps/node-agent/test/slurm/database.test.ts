@@ -26,13 +26,13 @@ describe("slurm: the desired state of the database", () => {
     expect(desired).to.have.property("conf").that.includes("StoragePass=from-a-file\n");
   });
 
-  for (const [what, given] of [
+  for (const [what, login] of [
     ["there is no Secret", undefined],
     ["it has no password", { data: { username: "YQ==" } }],
     ["its password is empty", secret("slurm", "")],
   ] as const)
     it(`explains where to put the login if ${what}`, () => {
-      expect(desiredDatabase(SPEC, given))
+      expect(desiredDatabase(SPEC, login))
         .to.have.property("trouble")
         .that.includes("slurm-default-database");
     });

@@ -14,12 +14,12 @@ async function running(jobs: readonly number[] = [1, 2, 3]): Promise<Cluster> {
   await cluster.runs(A);
   cluster.tell({ mayFound: false });
   for (const job of jobs) cluster.of(A).slurmctld?.submit(job);
-  await cluster.until("a note of its configuration", () => cluster.of(A).acts.includes("note-config"));
+  await cluster.until("the record of its configuration", () => cluster.of(A).acts.includes("note-config"));
   await cluster.saved(A);
   return cluster;
 }
 
-const problemOf = (machine: Machine): string => machine.agent?.role.report()?.slurmd?.message ?? "";
+const problemOf = (node: Machine): string => node.agent?.role.report()?.slurmd?.message ?? "";
 
 describe("slurm: the controller's state over loopback TLS", function () {
   this.timeout(120_000);
@@ -37,17 +37,17 @@ describe("slurm: the controller's state over loopback TLS", function () {
     await using cluster = await running();
     const good = cluster.config.hash;
     cluster.config = configOf("SchedulerType=sched/nonsense\n");
-    const refusedBy = (name: string) =>
+    const rejectedBy = (name: string) =>
       cluster.until(
-        `a word of ${name}`,
+        `${name} to report the rejection`,
         () => cluster.of(name).agent?.role.report()?.configRefused?.hash === cluster.config.hash,
       );
-    await refusedBy(A);
+    await rejectedBy(A);
     await cluster.saved(A);
     await cluster.of(A).lose();
     cluster.elect(B);
     await cluster.runs(B);
-    await refusedBy(B);
+    await rejectedBy(B);
     expect(cluster.of(B).agent?.role.report()?.configHash).to.equal(good);
     expect(cluster.of(B).acts).to.deep.equal(["use-token-key", "restore-config", "start-controller"]);
   });
@@ -59,9 +59,9 @@ describe("slurm: the controller's state over loopback TLS", function () {
     await cluster.of(C).lose();
     // Longer than the Lease's remaining time.
     const end = a.deadlineMs + 2000;
-    await cluster.until("more time by a majority", () => a.deadlineMs > end);
+    await cluster.until("an extension by the majority", () => a.deadlineMs > end);
     await cluster.of(B).lose();
-    await cluster.until("an end of it", () => a.bootTimeMs() > a.deadlineMs);
+    await cluster.until("the deadline to pass", () => a.bootTimeMs() > a.deadlineMs);
   });
 
   it("reports a missing majority, and starts slurmctld only once there is one", async () => {
@@ -69,7 +69,9 @@ describe("slurm: the controller's state over loopback TLS", function () {
     await cluster.of(A).lose();
     await cluster.of(C).lose();
     cluster.elect(B);
-    await cluster.until("a word about it", () => problemOf(cluster.of(B)).includes("replicas can answer"));
+    await cluster.until("the report of the missing majority", () =>
+      problemOf(cluster.of(B)).includes("replicas can answer"),
+    );
     expect(cluster.of(B).acts).not.to.include("start-controller");
     cluster.of(C).startAgent();
     await cluster.runs(B);
@@ -80,7 +82,7 @@ describe("slurm: the controller's state over loopback TLS", function () {
     await using cluster = await running();
     cluster.of(A).slurmctld?.submit(4);
     cluster.tell({ isReleaseWanted: true });
-    await cluster.until("the Lease given back", () => cluster.lease.holder === undefined);
+    await cluster.until("the release of the Lease", () => cluster.lease.holder === undefined);
     // The old node fails at once, because the move must no longer depend on it.
     await cluster.of(A).lose();
     cluster.elect(C);
@@ -107,7 +109,7 @@ describe("slurm: the controller's state over loopback TLS", function () {
       return state?.kind === "open" ? state.status.report.position?.sequence : undefined;
     };
     // Of the majority that has it, one node fails and one replica is damaged, so the third needs it too.
-    await cluster.until("all on every machine", () => {
+    await cluster.until("the state on every node", () => {
       const saved = positionOn(A);
       return saved !== undefined && [B, C].every((name) => positionOn(name) === saved);
     });
@@ -127,7 +129,7 @@ describe("slurm: the controller's state over loopback TLS", function () {
     await a.stopAgent();
     a.slurmctld?.submit(4);
     a.startAgent();
-    await cluster.until("its copy to be led again", () => {
+    await cluster.until("its replica to lead again", () => {
       const state = a.agent?.state.observe();
       return state?.kind === "open" && state.status.role.kind === "leader";
     });

@@ -145,7 +145,7 @@ describe("slurm: the scope of a renewal", () => {
     ["gets no extension before the epoch's first renewal", copy("leads", held), DESIRED, 2, undefined],
     ["gets no extension during a release", copy("leads", held), RELEASE, 3, undefined],
     [
-      "nor where another one may begin without asking the copies",
+      "gets no extension while another node may start without consulting the replicas",
       copy("leads", held),
       FOUNDING,
       3,

@@ -130,14 +130,14 @@ export function configOf(text: string): SlurmConfig {
 }
 
 /** The local replica of the controller's state in epoch 3. */
-export function copy(standing: Standing, changes: Partial<ReplicationStatus> = {}): StateObserved {
-  if (standing === "closed") return { kind: "closed", isKept: true };
-  const promised = { outvoted: 4, follows: 2, led: 3, "takes-over": 3, leads: 3 }[standing];
-  const position = { epoch: Math.min(promised, standing === "takes-over" ? 2 : 3), sequence: 41 };
+export function copy(replicaRole: Standing, changes: Partial<ReplicationStatus> = {}): StateObserved {
+  if (replicaRole === "closed") return { kind: "closed", isKept: true };
+  const promised = { outvoted: 4, follows: 2, led: 3, "takes-over": 3, leads: 3 }[replicaRole];
+  const position = { epoch: Math.min(promised, replicaRole === "takes-over" ? 2 : 3), sequence: 41 };
   const role =
-    standing === "leads"
+    replicaRole === "leads"
       ? ({ kind: "leader", epoch: 3 } as const)
-      : standing === "takes-over"
+      : replicaRole === "takes-over"
         ? ({ kind: "candidate", epoch: 3, waitingFor: "a majority" } as const)
         : ({ kind: "follower" } as const);
   const report = { replica: ME.name, promised, position, replicas: [ME.name, OTHER.name, THIRD.name] };

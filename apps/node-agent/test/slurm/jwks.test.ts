@@ -20,8 +20,8 @@ const SWITCHED = keys({ next: NEXT_KEY, switchAt: new Date(NOW_MS).toISOString()
 const PROMOTED = keys({ current: NEXT_KEY });
 
 /** The node after all actions for these keys. */
-function after(wished: SlurmKeys, before: JwksSeen = {}): JwksSeen {
-  const { write, load } = planJwks(before, wished, NOW_MS);
+function after(desiredKeys: SlurmKeys, before: JwksSeen = {}): JwksSeen {
+  const { write, load } = planJwks(before, desiredKeys, NOW_MS);
   return [...write, ...load].reduce<JwksSeen>(
     (jwks, action) =>
       action.kind === "write-jwks" ? { ...jwks, text: action.text } : { ...jwks, atWork: action.atWork },
@@ -32,58 +32,58 @@ function after(wished: SlurmKeys, before: JwksSeen = {}): JwksSeen {
 describe("slurm: keys of auth/slurm", () => {
   const cases: readonly {
     readonly name: string;
-    readonly here: JwksSeen;
-    readonly wished: SlurmKeys;
+    readonly observed: JwksSeen;
+    readonly desiredKeys: SlurmKeys;
     readonly expected: readonly string[];
   }[] = [
     {
       name: "installs the current key on a new node",
-      here: {},
-      wished: keys(),
+      observed: {},
+      desiredKeys: keys(),
       expected: ["write-jwks 1", "load-jwks 1"],
     },
-    { name: "does nothing if the key is loaded", here: after(keys()), wished: keys(), expected: [] },
+    { name: "does nothing if the key is loaded", observed: after(keys()), desiredKeys: keys(), expected: [] },
     {
       name: "accepts the next key before it signs",
-      here: after(keys()),
-      wished: STAGED,
+      observed: after(keys()),
+      desiredKeys: STAGED,
       expected: ["write-jwks 1", "load-jwks 1"],
     },
     {
       name: "signs with the next key from the switch time",
-      here: after(STAGED),
-      wished: SWITCHED,
+      observed: after(STAGED),
+      desiredKeys: SWITCHED,
       expected: ["write-jwks 2", "load-jwks 2"],
     },
     {
       name: "stops accepting the old key after the rotation",
-      here: after(SWITCHED),
-      wished: PROMOTED,
+      observed: after(SWITCHED),
+      desiredKeys: PROMOTED,
       expected: ["write-jwks 2", "load-jwks 2"],
     },
     {
       name: "loads a file that was written but not loaded",
-      here: { ...after(keys()), text: after(STAGED).text },
-      wished: STAGED,
+      observed: { ...after(keys()), text: after(STAGED).text },
+      desiredKeys: STAGED,
       expected: ["load-jwks 1"],
     },
     {
       name: "rewrites and loads a file that was changed",
-      here: { ...after(keys()), text: "{}" },
-      wished: keys(),
+      observed: { ...after(keys()), text: "{}" },
+      desiredKeys: keys(),
       expected: ["write-jwks 1", "load-jwks 1"],
     },
   ];
-  for (const { name, here, wished, expected } of cases) {
+  for (const { name, observed, desiredKeys, expected } of cases) {
     it(name, () => {
-      const { write, load } = planJwks(here, wished, NOW_MS);
+      const { write, load } = planJwks(observed, desiredKeys, NOW_MS);
       expect([...write, ...load].map(({ kind, generation }) => `${kind} ${generation}`)).to.deep.equal(
         expected,
       );
     });
   }
 
-  for (const [name, here, wished, expected] of [
+  for (const [name, observed, desiredKeys, expected] of [
     ["one", after(keys()), keys(), { current: 1 }],
     ["no next key before it is loaded", after(keys()), STAGED, { current: 1 }],
     ["both keys once they are loaded", after(STAGED), STAGED, { current: 1, next: 2 }],
@@ -91,14 +91,14 @@ describe("slurm: keys of auth/slurm", () => {
     ["no key of another cluster", after(keys()), keys({ current: NEXT_KEY }), {}],
   ] as const) {
     it(`reports ${name}`, () =>
-      expect(generationsOf(here.atWork ?? { others: [] }, wished)).to.deep.equal(expected));
+      expect(generationsOf(observed.atWork ?? { others: [] }, desiredKeys)).to.deep.equal(expected));
   }
 
   it("never signs with a key that another node rejects, in any order of reloads", () => {
     const rounds = fc.array(fc.nat({ max: 3 }), { minLength: 40, maxLength: 120 });
     fc.assert(
       fc.property(rounds, (order) => {
-        expect(rotate(order)).to.equal("understood");
+        expect(rotate(order)).to.equal("accepted");
       }),
     );
   });
@@ -106,29 +106,29 @@ describe("slurm: keys of auth/slurm", () => {
 
 /** Four nodes that act in `order`. The rotation advances as in slurm-operator, once all have reported the current step. */
 function rotate(order: readonly number[]): string {
-  const machines: JwksSeen[] = Array.from({ length: 4 }, () => after(keys()));
+  const nodes: JwksSeen[] = Array.from({ length: 4 }, () => after(keys()));
   const steps = [
-    { wished: STAGED, isDone: ({ next }: Told) => next === 2 },
-    { wished: SWITCHED, isDone: ({ current }: Told) => current === 2 },
-    { wished: PROMOTED, isDone: () => false },
+    { desiredKeys: STAGED, isDone: ({ next }: Generations) => next === 2 },
+    { desiredKeys: SWITCHED, isDone: ({ current }: Generations) => current === 2 },
+    { desiredKeys: PROMOTED, isDone: () => false },
   ];
   let step = 0;
   for (const at of order) {
-    const { wished, isDone } = steps[step] ?? expect.fail("no step");
-    machines[at] = after(wished, machines[at]);
-    const told = machines.map(({ atWork }) => generationsOf(atWork ?? { others: [] }, wished));
-    if (told.every(isDone)) step += 1;
-    const all = machines.map(({ atWork }) => atWork ?? expect.fail("no keys"));
+    const { desiredKeys, isDone } = steps[step] ?? expect.fail("no step");
+    nodes[at] = after(desiredKeys, nodes[at]);
+    const generations = nodes.map(({ atWork }) => generationsOf(atWork ?? { others: [] }, desiredKeys));
+    if (generations.every(isDone)) step += 1;
+    const all = nodes.map(({ atWork }) => atWork ?? expect.fail("no keys"));
     for (const { signing = "" } of all)
       if (!all.every((other) => [other.signing, ...other.others].includes(signing)))
-        return `refused in ${step}`;
+        return `rejected in step ${step}`;
   }
-  return "understood";
+  return "accepted";
 }
-type Told = ReturnType<typeof generationsOf>;
+type Generations = ReturnType<typeof generationsOf>;
 
 describe("slurm: a node with auth/slurm", () => {
-  const desired = wishFor(keys());
+  const desired = desiredFor(keys());
 
   it("installs the keys before slurmd starts and confirms them afterwards, without munge", () => {
     expect(kinds(planSlurm(BARE, desired, NOW_MS).actions)).to.deep.equal([
@@ -149,7 +149,7 @@ describe("slurm: a node with auth/slurm", () => {
   });
 
   it("restarts nothing for a next key", () => {
-    const { actions } = planSlurm(settled(BARE), wishFor(STAGED), NOW_MS);
+    const { actions } = planSlurm(settled(BARE), desiredFor(STAGED), NOW_MS);
     expect(kinds(actions)).to.deep.equal(["write-jwks", "load-jwks"]);
   });
 
@@ -175,10 +175,10 @@ describe("slurm: a node with auth/slurm", () => {
   });
 
   it("reports key generations as with munge", () => {
-    const reported = (machine: SlurmObserved, wished: DesiredSlurm) =>
+    const reported = (node: SlurmObserved, desiredKeys: DesiredSlurm) =>
       slurmReport({
-        machine,
-        desired: wished,
+        machine: node,
+        desired: desiredKeys,
         controller: { unit: "inactive", state: copy("follows") },
         problems: [],
       }).keyGenerations;
@@ -186,15 +186,15 @@ describe("slurm: a node with auth/slurm", () => {
     const withMunge = desiredSlurm(seen({ keys: STAGED }), ME) as DesiredSlurm;
     expect(planKeys(files, STAGED, NOW_MS)).to.deep.equal([]);
     expect(reported({ ...BARE, keyFiles: files }, withMunge)).to.deep.equal({ current: 1, next: 2 });
-    expect(reported({ ...BARE, jwks: after(STAGED) }, wishFor(STAGED))).to.deep.equal({
+    expect(reported({ ...BARE, jwks: after(STAGED) }, desiredFor(STAGED))).to.deep.equal({
       current: 1,
       next: 2,
     });
-    expect(reported({ ...BARE, keyFiles: files }, wishFor(STAGED))).to.equal(undefined);
+    expect(reported({ ...BARE, keyFiles: files }, desiredFor(STAGED))).to.equal(undefined);
   });
 
   it("logs and records no key", () => {
-    const { actions } = planSlurm(BARE, wishFor(STAGED), NOW_MS);
+    const { actions } = planSlurm(BARE, desiredFor(STAGED), NOW_MS);
     const logged = JSON.stringify([
       actions.map(describeAction),
       after(STAGED).atWork,
@@ -213,7 +213,9 @@ describe("slurm: a node with auth/slurm", () => {
   }
 });
 
-function wishFor(wished: SlurmKeys): DesiredSlurm {
-  const desired = desiredSlurm(seen({ auth: "slurm", keys: wished }), ME);
-  return desired === undefined || desired === NOT_A_MEMBER ? expect.fail("it takes no part") : desired;
+function desiredFor(desiredKeys: SlurmKeys): DesiredSlurm {
+  const desired = desiredSlurm(seen({ auth: "slurm", keys: desiredKeys }), ME);
+  return desired === undefined || desired === NOT_A_MEMBER
+    ? expect.fail("the node does not participate in SLURM")
+    : desired;
 }

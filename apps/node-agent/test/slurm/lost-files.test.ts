@@ -44,7 +44,7 @@ describe("slurm: lost files", () => {
     expect(requeued).to.deep.equal(["7", "7"]);
   });
 
-  it("tries again if SLURM does not answer", async () => {
+  it("tries again if SLURM does not respond", async () => {
     const { requeued, slurm, lose, run } = setUp("7|RUNNING|900|5000|1|1|");
     lose(1100);
     slurm.isUp = false;

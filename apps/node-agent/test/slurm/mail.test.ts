@@ -31,14 +31,14 @@ async function send(relay: object, subject: string, recipients: string) {
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
   const mail = { host: "127.0.0.1", port, sender: "slurm@example.org", encryption: "None", ...relay };
-  const folder = await mkdtemp(join(tmpdir(), "slurm-mail-"));
-  const env = { SLURM_MAIL_SETTINGS: join(folder, "mail.json") };
+  const directory = await mkdtemp(join(tmpdir(), "slurm-mail-"));
+  const env = { SLURM_MAIL_SETTINGS: join(directory, "mail.json") };
   await writeFile(
     env.SLURM_MAIL_SETTINGS,
     mailSettingsOf(SlurmClusterSpecSchema.parse({ mail }), SECRET) ?? "",
   );
   const { stderr } = await execa(PROGRAM, ["-s", subject, recipients], { env, reject: false });
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
   return { stderr, session: received.join("\n") };
 }
 

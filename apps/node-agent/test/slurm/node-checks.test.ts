@@ -16,7 +16,7 @@ import type { SlurmObjects } from "../../src/roles/slurm/objects.ts";
 import { NEVER } from "../triggers.ts";
 
 const ADDRESS = "0000:01:00.0";
-const CARD = `sys/bus/pci/devices/${ADDRESS}`;
+const DEVICE = `sys/bus/pci/devices/${ADDRESS}`;
 const withGres = (text: string) => ({
   config: slurmConfigObject("default", { hash: "", files: { "gres.conf": text }, nodes: {} }),
 });
@@ -27,10 +27,10 @@ describe("slurm: node checks", () => {
   let host: CheckedHost;
 
   /** One round of a node-agent that has just started. */
-  async function check(seen: SlurmObjects) {
+  async function check(objects: SlurmObjects) {
     const checks = new NodeChecks({
       host,
-      kube: { seen: () => seen, changed: NEVER },
+      kube: { seen: () => objects, changed: NEVER },
       reportChanged: NEVER,
       self: async () => ({ name: "n-a" }),
       report: () => undefined,
@@ -42,15 +42,15 @@ describe("slurm: node checks", () => {
   beforeEach(async () => {
     root = await mkdtemp(join(tmpdir(), "node-checks-"));
     host = new CheckedHost(root);
-    await host.write(`${CARD}/vendor`, "0x10de");
-    await host.write(`${CARD}/class`, "0x030200");
-    await symlink("../nvidia", join(root, CARD, "driver"));
+    await host.write(`${DEVICE}/vendor`, "0x10de");
+    await host.write(`${DEVICE}/class`, "0x030200");
+    await symlink("../nvidia", join(root, DEVICE, "driver"));
     await host.write(`proc/driver/nvidia/gpus/${ADDRESS}/information`, "Device Minor: 0\n");
     await host.write("dev/nvidia0", "");
   });
   afterEach(() => rm(root, { recursive: true }));
 
-  it("miss a GPU that gres.conf has dropped since, until it returns", async () => {
+  it("report a missing GPU that gres.conf has since dropped, until it returns", async () => {
     expect(await check(FOR_JOBS)).to.deep.equal({});
     await rm(join(root, "dev/nvidia0"));
     expect((await check(withGres(""))).healthProblem).to.include("has lost its driver");
@@ -60,7 +60,7 @@ describe("slurm: node checks", () => {
   });
 
   it("find a GPU that has fallen off the bus, unless it is the pods'", async () => {
-    await writeFile(join(root, CARD, "config"), Buffer.alloc(64, 0xff));
+    await writeFile(join(root, DEVICE, "config"), Buffer.alloc(64, 0xff));
     expect((await check(FOR_JOBS)).healthProblem).to.include("PCI bus");
     expect(await check(withGres("NodeName=n-a Name=withheld File=/dev/nvidia0\n"))).to.deep.equal({});
   });
@@ -70,7 +70,7 @@ describe("slurm: node checks", () => {
     ["exit 15", "makes nvidia-smi fail with exit code 15"],
     ["echo '[GPU requires reset]'", "needs a reset"],
   ] as const)
-    it(`judge an nvidia-smi that runs: ${script}`, async () => {
+    it(`evaluate the result of nvidia-smi: ${script}`, async () => {
       await host.write("usr/bin/nvidia-smi", `#!/bin/sh\n${script}\n`);
       await chmod(join(root, "usr/bin/nvidia-smi"), 0o755);
       expect((await check(FOR_JOBS)).healthProblem).to.equal(
@@ -85,7 +85,7 @@ describe("slurm: node checks", () => {
     expect(diskProblem("/spool", { ...disk, freeInodes: 0 }, false)).to.include("inodes");
   });
 
-  it("apply Direct, and end it as soon as the spec does", async () => {
+  it("apply Direct, and revert as soon as the spec does", async () => {
     const lan = { address: "192.0.2.1", subnet: "192.0.2.0/24" };
     host.lans = async () => [{ name: "eno1", ...lan }];
     const status = { mpiNetwork: { subnet: lan.subnet, addresses: ["192.0.2.2"] } };

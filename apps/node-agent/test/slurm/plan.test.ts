@@ -18,9 +18,10 @@ import { carriedOut, kinds } from "./carried-out.ts";
 import { BARE, CONFIG, keys, lease, ME, NEXT_KEY, NOW_MS, OTHER, secret, seen } from "./fixtures.ts";
 
 /** The desired state of a SLURM node. */
-function wishFor(api: SlurmObjects, self: Self = ME): DesiredSlurm {
+function desiredFor(api: SlurmObjects, self: Self = ME): DesiredSlurm {
   const desired = desiredSlurm(api, self);
-  if (desired === undefined || desired === NOT_A_MEMBER) return expect.fail("it takes no part");
+  if (desired === undefined || desired === NOT_A_MEMBER)
+    return expect.fail("the node does not participate in SLURM");
   return desired;
 }
 
@@ -29,32 +30,32 @@ const at = (offsetMs: number): string => new Date(NOW_MS + offsetMs).toISOString
 describe("slurm: the desired state of this node", () => {
   it("includes slurmrestd if the rendered configuration accepts tokens", () => {
     const files = { ...CONFIG.files, "slurm.conf": `${CONFIG.files["slurm.conf"]}\nAuthAltTypes=auth/jwt\n` };
-    expect(wishFor(seen({ config: { ...CONFIG, files } })).controller?.restAddress).to.equal(ME.address);
-    expect(wishFor(seen()).controller).not.to.have.property("restAddress");
+    expect(desiredFor(seen({ config: { ...CONFIG, files } })).controller?.restAddress).to.equal(ME.address);
+    expect(desiredFor(seen()).controller).not.to.have.property("restAddress");
   });
 
   it("includes the controller on the Lease's holder", () => {
-    expect(wishFor(seen())).to.deep.include({
+    expect(desiredFor(seen())).to.deep.include({
       settings: CONFIG.nodes[ME.name],
       controllerAddress: ME.address,
     });
-    expect(wishFor(seen()).controller).to.deep.include({ config: CONFIG, lease: lease() });
+    expect(desiredFor(seen()).controller).to.deep.include({ config: CONFIG, lease: lease() });
   });
 
   it("has no controller if another node holds the Lease", () => {
-    const desired = wishFor(seen({ lease: lease({ holder: OTHER.name }) }));
+    const desired = desiredFor(seen({ lease: lease({ holder: OTHER.name }) }));
     expect(desired.controller).to.equal(undefined);
     expect(desired.controllerAddress).to.equal(OTHER.address);
   });
 
   it("has no address during an election, or while the status and the Lease disagree", () => {
     const { holder: _, ...rest } = lease();
-    expect(wishFor(seen({ lease: rest })).controllerAddress).to.equal(undefined);
+    expect(desiredFor(seen({ lease: rest })).controllerAddress).to.equal(undefined);
     const behind = {
       ...seen({ lease: lease({ holder: OTHER.name }) }),
       lease: seen({ lease: lease({ holder: "n-cccccccccc" }) }).lease,
     };
-    expect(wishFor(behind).controllerAddress).to.equal(undefined);
+    expect(desiredFor(behind).controllerAddress).to.equal(undefined);
   });
 
   for (const [name, without] of [
@@ -83,56 +84,61 @@ describe("slurm: keys", () => {
   const cases: readonly {
     name: string;
     files: KeyFiles;
-    wished: ReturnType<typeof keys>;
+    desiredKeys: ReturnType<typeof keys>;
     expected: readonly string[];
   }[] = [
-    { name: "installs the current key on a new node", files: {}, wished: keys(), expected: ["use-key 1"] },
+    {
+      name: "installs the current key on a new node",
+      files: {},
+      desiredKeys: keys(),
+      expected: ["use-key 1"],
+    },
     {
       name: "does nothing if the key is installed",
       files: { current: secret(1) },
-      wished: keys(),
+      desiredKeys: keys(),
       expected: [],
     },
     {
       name: "replaces a foreign key",
       files: { current: secret(7) },
-      wished: keys(),
+      desiredKeys: keys(),
       expected: ["use-key 1"],
     },
     {
       name: "stages the next key",
       files: { current: secret(1) },
-      wished: keys(next),
+      desiredKeys: keys(next),
       expected: ["stage-key 2"],
     },
     {
       name: "changes nothing before the switch time",
       files: { current: secret(1), next: secret(2) },
-      wished: keys({ ...next, switchAt: at(1) }),
+      desiredKeys: keys({ ...next, switchAt: at(1) }),
       expected: [],
     },
     {
       name: "signs with the next key from the switch time",
       files: { current: secret(1), next: secret(2) },
-      wished: keys({ ...next, switchAt: at(0) }),
+      desiredKeys: keys({ ...next, switchAt: at(0) }),
       expected: ["use-key 2", "drop-staged-key"],
     },
     {
       name: "gives a returning node the newest key at once",
       files: { current: secret(1) },
-      wished: keys({ ...next, switchAt: at(-60_000) }),
+      desiredKeys: keys({ ...next, switchAt: at(-60_000) }),
       expected: ["use-key 2"],
     },
     {
       name: "does nothing after the rotation",
       files: { current: secret(2) },
-      wished: keys({ current: NEXT_KEY }),
+      desiredKeys: keys({ current: NEXT_KEY }),
       expected: [],
     },
   ];
-  for (const { name, files, wished, expected } of cases) {
+  for (const { name, files, desiredKeys, expected } of cases) {
     it(name, () => {
-      const actions = planKeys(files, wished, NOW_MS);
+      const actions = planKeys(files, desiredKeys, NOW_MS);
       expect(
         actions.map((action) => ("key" in action ? `${action.kind} ${action.key.generation}` : action.kind)),
       ).to.deep.equal(expected);
@@ -162,7 +168,7 @@ describe("slurm: files", () => {
     expect(withSlurmNames(once, undefined)).to.equal(once);
   });
 
-  it("leaves /etc/hosts alone when another program has added lines after ours", () => {
+  it("leaves /etc/hosts alone when another process has added lines after ours", () => {
     const hosts = `${withSlurmNames("127.0.0.1 localhost\n", "10.86.0.1")}10.86.0.2 n-b\n`;
     expect(withSlurmNames(hosts, "10.86.0.1")).to.equal(hosts);
   });
@@ -208,16 +214,16 @@ describe("slurm: the share of jobs", () => {
     ["is all of them", 4, 4, "0-3"],
     ["is limited to the node's CPUs if the API lists more", 8, 4, "0-3"],
   ];
-  for (const [name, cpus, processors, expected] of cases)
+  for (const [name, cpus, cpuCount, expected] of cases)
     it(name, () => {
-      const limits = jobLimits({ cpus, memoryMib: 2 }, processors);
+      const limits = jobLimits({ cpus, memoryMib: 2 }, cpuCount);
       expect(limits).to.deep.equal({ MemoryMax: "2097152", AllowedCPUs: expected });
     });
 });
 
 describe("slurm: the kubelet's reservation for jobs", () => {
-  const reserved = (cpus: number, processors: number): unknown =>
-    (JSON.parse(kubeletReservation({ cpus, memoryMib: 1500 }, processors)) as { systemReserved: unknown })
+  const reserved = (cpus: number, cpuCount: number): unknown =>
+    (JSON.parse(kubeletReservation({ cpus, memoryMib: 1500 }, cpuCount)) as { systemReserved: unknown })
       .systemReserved;
 
   it("withholds the jobs' share from pods", () => {
@@ -232,7 +238,7 @@ describe("slurm: the kubelet's reservation for jobs", () => {
 });
 
 describe("slurm: the plan for this node", () => {
-  const desired = wishFor(seen());
+  const desired = desiredFor(seen());
 
   it("installs the key, then starts munged, then slurmd on a new node", () => {
     expect(kinds(planSlurm(BARE, desired, NOW_MS).actions)).to.deep.equal([
@@ -253,7 +259,7 @@ describe("slurm: the plan for this node", () => {
   });
 
   it("does not restart slurmd after a failover", () => {
-    const moved = wishFor(seen({ lease: lease({ holder: OTHER.name }) }));
+    const moved = desiredFor(seen({ lease: lease({ holder: OTHER.name }) }));
     expect(kinds(planSlurm(settled(BARE), moved, NOW_MS).actions)).to.deep.equal([
       "write-hosts",
       "write-redirect",
@@ -261,8 +267,8 @@ describe("slurm: the plan for this node", () => {
   });
 
   it("redirects connections to the previous controller", () => {
-    const lastly = wishFor(seen({ lease: lease({ holder: OTHER.name }) }));
-    const { actions } = planSlurm(settled(BARE), lastly, NOW_MS);
+    const afterFailover = desiredFor(seen({ lease: lease({ holder: OTHER.name }) }));
+    const { actions } = planSlurm(settled(BARE), afterFailover, NOW_MS);
     const write = actions.find((action) => action.kind === "write-redirect");
     expect(write?.ruleset.chains.flatMap(({ rules }) => rules.map(describeRule))).to.deep.equal([
       `ip daddr 10.86.0.0/16 ip daddr != ${OTHER.address} tcp dport 6817 dnat to ${OTHER.address}  # to where it is now`,
@@ -270,28 +276,28 @@ describe("slurm: the plan for this node", () => {
   });
 
   it("continues without the redirect if nftables fails, and reports that", () => {
-    const deaf = { ...BARE, redirectProblem: "there is no nft" };
-    const { actions, problems } = planSlurm(deaf, desired, NOW_MS);
+    const withoutNft = { ...BARE, redirectProblem: "there is no nft" };
+    const { actions, problems } = planSlurm(withoutNft, desired, NOW_MS);
     expect(kinds(actions)).to.include("start-unit slurmd.service").and.not.include("write-redirect");
     expect(problems).to.deep.equal(["there is no nft"]);
   });
 
   it("changes no redirect during an election, or before the mesh is up", () => {
     const { holder: _, ...none } = lease();
-    expect(planSlurm(settled(BARE), wishFor(seen({ lease: none })), NOW_MS).actions).to.deep.equal([]);
-    const early = wishFor(seen(), { name: ME.name, address: ME.address });
+    expect(planSlurm(settled(BARE), desiredFor(seen({ lease: none })), NOW_MS).actions).to.deep.equal([]);
+    const early = desiredFor(seen(), { name: ME.name, address: ME.address });
     expect(kinds(planSlurm(BARE, early, NOW_MS).actions)).not.to.include("write-redirect");
   });
 
   it("slurmd waits for the first controller", () => {
     const { holder: _, ...none } = lease();
-    const { actions } = planSlurm(BARE, wishFor(seen({ lease: none })), NOW_MS);
+    const { actions } = planSlurm(BARE, desiredFor(seen({ lease: none })), NOW_MS);
     expect(kinds(actions)).not.to.include("start-unit slurmd.service");
   });
 
   it("restarts slurmd for another share of the node", () => {
     const config = { ...CONFIG, nodes: { [ME.name]: { cpus: 1, memoryMib: 500, features: [] } } };
-    expect(kinds(planSlurm(settled(BARE), wishFor(seen({ config })), NOW_MS).actions)).to.deep.equal([
+    expect(kinds(planSlurm(settled(BARE), desiredFor(seen({ config })), NOW_MS).actions)).to.deep.equal([
       "write-environment",
       "limit-jobs",
       "restart-unit slurmd.service",
@@ -325,7 +331,7 @@ describe("slurm: the plan for this node", () => {
   });
 
   it("logs no key", () => {
-    const { actions } = planSlurm(BARE, wishFor(seen({ keys: keys({ next: NEXT_KEY }) })), NOW_MS);
+    const { actions } = planSlurm(BARE, desiredFor(seen({ keys: keys({ next: NEXT_KEY }) })), NOW_MS);
     const logged = JSON.stringify(actions.map(describeAction));
     expect(logged).to.include('"generation":2').and.not.include("1,1,1");
   });

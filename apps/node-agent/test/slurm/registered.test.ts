@@ -6,7 +6,7 @@ import { RegistrationPace } from "../../src/roles/slurm/registered.ts";
 const OLD: SlurmNodeSettings = { cpus: 2, memoryMib: 500, features: [] };
 const NEW: SlurmNodeSettings = { cpus: 1, memoryMib: 400, features: [] };
 const names = (count: number) => Array.from({ length: count }, (_, at) => `n-${String(at).padStart(2, "0")}`);
-const wishFor = (settings: SlurmNodeSettings, count: number) =>
+const desiredFor = (settings: SlurmNodeSettings, count: number) =>
   Object.fromEntries(names(count).map((name) => [name, settings]));
 const idle = (name: string, settings = OLD): RegisteredNode => ({
   name,
@@ -20,46 +20,46 @@ const idle = (name: string, settings = OLD): RegisteredNode => ({
 describe("the rate of changes to node registrations", () => {
   const due = (
     pace: RegistrationPace,
-    wished: ReturnType<typeof wishFor>,
+    desired: ReturnType<typeof desiredFor>,
     nodes: readonly RegisteredNode[],
     atS: number,
-  ) => pace.plan(wished, nodes, atS * 1000).actions.map(({ node }) => node);
+  ) => pace.plan(desired, nodes, atS * 1000).actions.map(({ node }) => node);
 
   it("deletes one node of a small cluster at a time, and the next once it is back", () => {
     const pace = new RegistrationPace();
-    const wished = wishFor(NEW, 3);
+    const desired = desiredFor(NEW, 3);
     expect(
       due(
         pace,
-        wished,
+        desired,
         names(3).map((name) => idle(name)),
         0,
       ),
     ).to.deep.equal(["n-00"]);
-    pace.done("n-00", wished, 0);
-    expect(due(pace, wished, [idle("n-01"), idle("n-02")], 10)).to.deep.equal([]);
-    expect(due(pace, wished, [idle("n-00", NEW), idle("n-01"), idle("n-02")], 20)).to.deep.equal(["n-01"]);
+    pace.done("n-00", desired, 0);
+    expect(due(pace, desired, [idle("n-01"), idle("n-02")], 10)).to.deep.equal([]);
+    expect(due(pace, desired, [idle("n-00", NEW), idle("n-01"), idle("n-02")], 20)).to.deep.equal(["n-01"]);
   });
 
   it("does not wait forever for a node that does not return", () => {
     const pace = new RegistrationPace();
-    const wished = wishFor(NEW, 3);
-    pace.done("n-00", wished, 0);
-    expect(due(pace, wished, [idle("n-01"), idle("n-02")], 60)).to.deep.equal(["n-01"]);
+    const desired = desiredFor(NEW, 3);
+    pace.done("n-00", desired, 0);
+    expect(due(pace, desired, [idle("n-01"), idle("n-02")], 60)).to.deep.equal(["n-01"]);
   });
 
   it("deletes a tenth of a large cluster, and all removed nodes at once", () => {
     const nodes = names(40).map((name) => idle(name));
-    expect(due(new RegistrationPace(), wishFor(NEW, 40), nodes, 0)).to.have.length(4);
+    expect(due(new RegistrationPace(), desiredFor(NEW, 40), nodes, 0)).to.have.length(4);
     expect(due(new RegistrationPace(), {}, nodes, 0)).to.have.length(40);
   });
 
   it("pauses for a node that registered unchanged, unless its desired settings change", () => {
     const pace = new RegistrationPace();
-    const wished = wishFor(NEW, 1);
-    pace.done("n-00", wished, 0);
-    expect(due(pace, wished, [idle("n-00")], 30)).to.deep.equal([]);
-    expect(due(pace, wishFor({ ...NEW, cpus: 3 }, 1), [idle("n-00")], 30)).to.deep.equal(["n-00"]);
-    expect(due(pace, wished, [idle("n-00")], 600)).to.deep.equal(["n-00"]);
+    const desired = desiredFor(NEW, 1);
+    pace.done("n-00", desired, 0);
+    expect(due(pace, desired, [idle("n-00")], 30)).to.deep.equal([]);
+    expect(due(pace, desiredFor({ ...NEW, cpus: 3 }, 1), [idle("n-00")], 30)).to.deep.equal(["n-00"]);
+    expect(due(pace, desired, [idle("n-00")], 600)).to.deep.equal(["n-00"]);
   });
 });

@@ -6,8 +6,8 @@ const IDLE: NodeSight = { states: ["IDLE"] };
 const ALLOCATED: NodeSight = { states: ["ALLOCATED"] };
 
 /** The actions on slurmd and their times, if each state is observed every three seconds for its duration. */
-function asked(
-  sights: readonly { readonly sight: NodeSight; readonly epoch?: number; readonly forS: number }[],
+function actionsFor(
+  results: readonly { readonly result: NodeSight; readonly epoch?: number; readonly forS: number }[],
   timeoutScale = 1,
   hasBooted = false,
 ): readonly (readonly [atS: number, Registration])[] {
@@ -15,9 +15,9 @@ function asked(
   const found: [number, Registration][] = [];
   let now = 0;
   watch.observeSlurmd(!hasBooted);
-  for (const { sight, epoch, forS } of sights)
+  for (const { result, epoch, forS } of results)
     for (const until = now + forS; now < until; now += 3) {
-      watch.note(sight, epoch, now * 1000);
+      watch.note(result, epoch, now * 1000);
       const registration = watch.due(now * 1000);
       if (registration === undefined) continue;
       found.push([now, registration]);
@@ -28,53 +28,58 @@ function asked(
 
 describe("slurmd registers again", () => {
   it("never while the same controller knows the node", () => {
-    expect(asked([{ sight: ALLOCATED, epoch: 3, forS: 3600 }])).to.deep.equal([]);
+    expect(actionsFor([{ result: ALLOCATED, epoch: 3, forS: 3600 }])).to.deep.equal([]);
   });
 
   it("never if the controller epoch is briefly unknown", () => {
-    const sights = [{ epoch: 3 }, {}, { epoch: 3 }].map((said) => ({ ...said, sight: IDLE, forS: 300 }));
-    expect(asked(sights)).to.deep.equal([]);
+    const results = [{ epoch: 3 }, {}, { epoch: 3 }].map((fields) => ({
+      ...fields,
+      result: IDLE,
+      forS: 300,
+    }));
+    expect(actionsFor(results)).to.deep.equal([]);
   });
 
   it("once after a failover, when the new controller purges missing jobs", () => {
     const moved = [
-      { sight: ALLOCATED, epoch: 3, forS: 60 },
-      { sight: "silence", epoch: 4, forS: 12 },
-      { sight: ALLOCATED, epoch: 4, forS: 600 },
+      { result: ALLOCATED, epoch: 3, forS: 60 },
+      { result: "silence", epoch: 4, forS: 12 },
+      { result: ALLOCATED, epoch: 4, forS: 600 },
     ] as const;
-    expect(asked(moved)).to.deep.equal([[72 + 27, "reload-unit"]]);
-    expect(asked(moved, 2)).to.deep.equal([[72 + 51, "reload-unit"]]);
+    expect(actionsFor(moved)).to.deep.equal([[72 + 27, "reload-unit"]]);
+    expect(actionsFor(moved, 2)).to.deep.equal([[72 + 51, "reload-unit"]]);
   });
 
   describe("after a boot", () => {
-    const afterBoot = (...sights: Parameters<typeof asked>[0]) => asked(sights, 1, true).map(([atS]) => atS);
+    const afterBoot = (...results: Parameters<typeof actionsFor>[0]) =>
+      actionsFor(results, 1, true).map(([atS]) => atS);
 
     it("once slurmctld has run long enough to end the jobs from before the boot", () => {
       const draining: NodeSight = { states: ["MIXED", "DRAIN"] };
-      const sights = [
-        { sight: "silence", epoch: 3, forS: 30 },
-        { sight: draining, epoch: 3, forS: 33 },
-        { sight: IDLE, epoch: 3, forS: 6 },
-        { sight: ALLOCATED, epoch: 3, forS: 3600 },
+      const results = [
+        { result: "silence", epoch: 3, forS: 30 },
+        { result: draining, epoch: 3, forS: 33 },
+        { result: IDLE, epoch: 3, forS: 6 },
+        { result: ALLOCATED, epoch: 3, forS: 3600 },
       ] as const;
-      expect(afterBoot(...sights)).to.deep.equal([30 + 27]);
+      expect(afterBoot(...results)).to.deep.equal([30 + 27]);
     });
 
     it("three times at most while the node has jobs", () => {
-      expect(afterBoot({ sight: ALLOCATED, epoch: 3, forS: 3600 })).to.deep.equal([27, 81, 186]);
+      expect(afterBoot({ result: ALLOCATED, epoch: 3, forS: 3600 })).to.deep.equal([27, 81, 186]);
     });
 
     it("never if the node had no jobs", () => {
-      const sights = [IDLE, ALLOCATED].map((sight) => ({ sight, epoch: 3, forS: 600 }));
-      expect(afterBoot(...sights)).to.deep.equal([]);
+      const results = [IDLE, ALLOCATED].map((result) => ({ result, epoch: 3, forS: 600 }));
+      expect(afterBoot(...results)).to.deep.equal([]);
     });
 
     it("without replacing the reload for a controller that has just taken over", () => {
-      const sights = [
-        { sight: ALLOCATED, epoch: 3, forS: 21 },
-        { sight: ALLOCATED, epoch: 4, forS: 45 },
+      const results = [
+        { result: ALLOCATED, epoch: 3, forS: 21 },
+        { result: ALLOCATED, epoch: 4, forS: 45 },
       ];
-      expect(afterBoot(...sights)).to.deep.equal([27, 21 + 27]);
+      expect(afterBoot(...results)).to.deep.equal([27, 21 + 27]);
     });
 
     it("but not after a restart of slurmd alone, which ends no job", () => {
@@ -87,9 +92,9 @@ describe("slurmd registers again", () => {
   });
 
   it("once after an outage in which the node missed a ping", () => {
-    const found = asked([
-      { sight: "silence", epoch: 3, forS: 120 },
-      { sight: { states: ["ALLOCATED", "NOT_RESPONDING"] }, epoch: 3, forS: 30 },
+    const found = actionsFor([
+      { result: "silence", epoch: 3, forS: 120 },
+      { result: { states: ["ALLOCATED", "NOT_RESPONDING"] }, epoch: 3, forS: 30 },
     ]);
     expect(found).to.deep.equal([[120, "reload-unit"]]);
   });
@@ -104,25 +109,25 @@ describe("slurmd registers again", () => {
   });
 
   it("counts from the last of several controllers", () => {
-    const sights = [3, 4, 5].map((epoch) => ({ sight: IDLE, epoch, forS: epoch === 5 ? 600 : 12 }));
-    expect(asked(sights)).to.deep.equal([[24 + 27, "reload-unit"]]);
+    const results = [3, 4, 5].map((epoch) => ({ result: IDLE, epoch, forS: epoch === 5 ? 600 : 12 }));
+    expect(actionsFor(results)).to.deep.equal([[24 + 27, "reload-unit"]]);
   });
 
   it("at once if the same controller has deleted the node", () => {
-    const found = asked([
-      { sight: IDLE, epoch: 3, forS: 60 },
-      { sight: "silence", epoch: 3, forS: 3 },
-      { sight: "unknown", epoch: 3, forS: 21 },
-      { sight: IDLE, epoch: 3, forS: 600 },
+    const found = actionsFor([
+      { result: IDLE, epoch: 3, forS: 60 },
+      { result: "silence", epoch: 3, forS: 3 },
+      { result: "unknown", epoch: 3, forS: 21 },
+      { result: IDLE, epoch: 3, forS: 600 },
     ]);
     expect(found).to.deep.equal([[63, "restart-unit"]]);
   });
 
   it("through a restart if the controller does not know the node, which also reports its jobs", () => {
-    const found = asked([
-      { sight: IDLE, epoch: 3, forS: 3 },
-      { sight: "unknown", epoch: 4, forS: 24 },
-      { sight: IDLE, epoch: 4, forS: 600 },
+    const found = actionsFor([
+      { result: IDLE, epoch: 3, forS: 3 },
+      { result: "unknown", epoch: 4, forS: 24 },
+      { result: IDLE, epoch: 4, forS: 600 },
     ]);
     expect(found).to.deep.equal([[24, "restart-unit"]]);
   });

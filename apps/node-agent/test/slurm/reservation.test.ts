@@ -21,11 +21,11 @@ describe("slurm: the kubelet's own record of the jobs' share", () => {
   beforeEach(() => {
     root = mkdtempSync(join(tmpdir(), "cluster-os-kubelet-"));
     starts = [];
-    const folder = join(root, "kubelet.conf.d");
+    const directory = join(root, "kubelet.conf.d");
     const restart = async (): Promise<void> => {
-      starts.push(readdirSync(folder).filter((name) => name.endsWith(".conf")));
+      starts.push(readdirSync(directory).filter((name) => name.endsWith(".conf")));
     };
-    kubelet = { folder, restart };
+    kubelet = { folder: directory, restart };
   });
   afterEach(() => rmSync(root, { recursive: true }));
 

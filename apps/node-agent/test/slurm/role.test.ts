@@ -34,7 +34,7 @@ const SWITCH_MS = 300;
 
 /** A fake node and API that record all actions in one list. */
 class World implements SlurmMachine, SlurmKube {
-  readonly acts: string[] = [];
+  readonly actions: string[] = [];
   slurmdRestarts = 0;
   now = 0;
   api: SlurmObjects | undefined = seen();
@@ -44,23 +44,23 @@ class World implements SlurmMachine, SlurmKube {
   readonly state: SlurmState = {
     changed: NEVER,
     observe: () => this.copy,
-    open: async () => void this.acts.push("open"),
-    lead: ({ epoch }: Nomination) => void this.acts.push(`lead ${epoch}`),
-    setReplicas: (replicas) => void this.acts.push(`replicas ${replicas.length}`),
+    open: async () => void this.actions.push("open"),
+    lead: ({ epoch }: Nomination) => void this.actions.push(`lead ${epoch}`),
+    setReplicas: (replicas) => void this.actions.push(`replicas ${replicas.length}`),
     save: async () => {
       if (this.isCutOff) throw new Error("no majority");
-      this.acts.push("save");
+      this.actions.push("save");
     },
-    release: () => void this.acts.push("release"),
+    release: () => void this.actions.push("release"),
     [Symbol.asyncDispose]: async () => {},
   };
   /** No other replica responds. */
   isCutOff = false;
-  refusal: string | undefined;
+  rejection: string | undefined;
   /** The API's response time, or that it fails. */
   renewal: number | "fails" = 10;
   /** The duration in the last renewal. */
-  lasting: Renewal["leaseSeconds"] | undefined;
+  leaseDuration: Renewal["leaseSeconds"] | undefined;
   isGoingDown = false;
   waitingFor: RoleName[] = [];
   readonly changed = NEVER;
@@ -81,10 +81,10 @@ class World implements SlurmMachine, SlurmKube {
     return this.api;
   }
   async renewController({ leaseSeconds }: Renewal): Promise<void> {
-    if (this.renewal === "fails") throw new Error("somebody else wrote the Lease");
+    if (this.renewal === "fails") throw new Error("another writer changed the Lease");
     this.now += this.renewal;
-    this.acts.push(leaseSeconds === "given back" ? "give back" : "renew");
-    this.lasting = leaseSeconds;
+    this.actions.push(leaseSeconds === "given back" ? "release lease" : "renew");
+    this.leaseDuration = leaseSeconds;
   }
   async observe() {
     return this.machine;
@@ -94,18 +94,18 @@ class World implements SlurmMachine, SlurmKube {
   broken: SlurmAction["kind"] | undefined;
   async act(action: SlurmAction): Promise<void> {
     if (action.kind === this.broken) throw new Error(`no ${action.kind} here`);
-    this.acts.push(action.kind);
+    this.actions.push(action.kind);
     if (action.kind === "write-environment") this.machine = { ...this.machine, environment: action.text };
     if (action.kind === "restart-unit" && action.unit === "slurmd.service") this.slurmdRestarts += 1;
     if (action.kind === "start-unit" && action.unit === "slurmd.service")
       this.machine = { ...this.machine, units: RUNNING };
   }
   async pauseMessages(network: string): Promise<AsyncDisposable> {
-    if (this.hasNoFilter) throw new Error("there is no nft on this machine");
-    this.acts.push(`pause ${network}`);
+    if (this.hasNoFilter) throw new Error("there is no nft on this node");
+    this.actions.push(`pause ${network}`);
     this.now += SWITCH_MS;
     const pause = new AsyncDisposableStack();
-    pause.defer(() => void this.acts.push("resume"));
+    pause.defer(() => void this.actions.push("resume"));
     return pause;
   }
   async observeController() {
@@ -115,14 +115,14 @@ class World implements SlurmMachine, SlurmKube {
     return this.observeController();
   }
   async actController(action: MachineAction) {
-    this.acts.push(action.kind);
-    if (action.kind !== "apply-config" || this.refusal === undefined) return undefined;
-    const refused = { hash: action.config.hash, message: this.refusal };
+    this.actions.push(action.kind);
+    if (action.kind !== "apply-config" || this.rejection === undefined) return undefined;
+    const refused = { hash: action.config.hash, message: this.rejection };
     this.controller = { ...this.controller, configRecord: { refused } };
-    return this.refusal;
+    return this.rejection;
   }
   async extend(epoch: number, deadlineMs: number) {
-    this.acts.push(`extend ${epoch} ${deadlineMs}`);
+    this.actions.push(`extend ${epoch} ${deadlineMs}`);
     return fencer({ epoch });
   }
   async staysUp() {
@@ -164,15 +164,15 @@ describe("slurm: the role", () => {
     world.controller = RUNS;
     world.renewal = 1500;
     await world.renew();
-    expect(world.acts).to.deep.equal(["renew", "extend 3 107500"]);
+    expect(world.actions).to.deep.equal(["renew", "extend 3 107500"]);
   });
 
   it("grants nothing when the renewal fails", async () => {
     const world = new World();
     world.controller = RUNS;
     world.renewal = "fails";
-    expect(String(await world.renew().catch((error: unknown) => error))).to.include("somebody else");
-    expect(world.acts).to.deep.equal([]);
+    expect(String(await world.renew().catch((error: unknown) => error))).to.include("another writer");
+    expect(world.actions).to.deep.equal([]);
   });
 
   it("extends the deadline through a majority of the replicas while the API is down", async () => {
@@ -180,17 +180,17 @@ describe("slurm: the role", () => {
     world.controller = RUNS;
     world.copy = copy("leads", { heldUntil: 106_000 });
     await world.extendByMajority();
-    expect(world.acts, "before anybody vouched for it").to.deep.equal([]);
+    expect(world.actions, "before the first renewal").to.deep.equal([]);
     await world.renew();
     world.renewal = "fails";
     await world.extendByMajority();
-    expect(world.acts.slice(2)).to.deep.equal(["extend 3 105500"]);
+    expect(world.actions.slice(2)).to.deep.equal(["extend 3 105500"]);
     await world.extendByMajority();
-    expect(world.acts.slice(3), "no more time than before").to.deep.equal([]);
+    expect(world.actions.slice(3), "an unchanged deadline").to.deep.equal([]);
     world.copy = copy("leads", { heldUntil: 107_000 });
     world.now = 10_000;
     await world.extendByMajority();
-    expect(world.acts.slice(3), "its time is over").to.deep.equal([]);
+    expect(world.actions.slice(3), "a deadline that has passed").to.deep.equal([]);
   });
 
   it("saves the state and releases the replicas after another node is elected", async () => {
@@ -201,11 +201,11 @@ describe("slurm: the role", () => {
     world.api = seen({ lease: lease({ holder: OTHER.name, epoch: 4 }) });
     world.now += 500;
     await world.round();
-    expect(world.acts.at(-1)).to.equal("stop-controller");
+    expect(world.actions.at(-1)).to.equal("stop-controller");
     world.controller = { ...RUNS, unit: "inactive", fencer: undefined };
     world.now += 500;
     await world.round();
-    expect(world.acts.slice(-2)).to.deep.equal(["save", "release"]);
+    expect(world.actions.slice(-2)).to.deep.equal(["save", "release"]);
   });
 
   it("extends the deadline through a majority while API objects are missing", async () => {
@@ -221,7 +221,7 @@ describe("slurm: the role", () => {
       world.copy = copy("leads", { heldUntil });
       await world.renew();
       await world.extendByMajority();
-      expect(world.acts.at(-1)).to.equal(`extend 3 ${heldUntil - 500}`);
+      expect(world.actions.at(-1)).to.equal(`extend 3 ${heldUntil - 500}`);
     }
   });
 
@@ -229,7 +229,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.controller = RUNS;
     for (; world.now < 20_000; world.now += 500) await world.renew();
-    const renewals = world.acts.filter((act) => act === "renew").length;
+    const renewals = world.actions.filter((act) => act === "renew").length;
     expect(renewals).to.be.within(20 / 2, 20 / 1.25);
   });
 
@@ -238,7 +238,7 @@ describe("slurm: the role", () => {
     world.api = seen({ lease: lease({ holder: OTHER.name }) });
     world.controller = RUNS;
     await world.renew();
-    expect(world.acts).to.deep.equal([]);
+    expect(world.actions).to.deep.equal([]);
   });
 
   it("does nothing before the watches have synced", async () => {
@@ -246,7 +246,7 @@ describe("slurm: the role", () => {
     world.api = undefined;
     await world.round();
     await world.renew();
-    expect(world.acts).to.deep.equal([]);
+    expect(world.actions).to.deep.equal([]);
     expect(world.role.report()).to.equal(undefined);
   });
 
@@ -257,7 +257,7 @@ describe("slurm: the role", () => {
     world.controller = RUNS;
     await world.round();
     await world.renew();
-    expect(world.acts).to.deep.equal([]);
+    expect(world.actions).to.deep.equal([]);
   });
 
   it("renews the Lease but changes nothing until the logins are known", async () => {
@@ -266,13 +266,13 @@ describe("slurm: the role", () => {
     world.controller = RUNS;
     await world.round();
     await world.renew();
-    expect(world.acts).to.deep.equal(["renew", "extend 3 107500"]);
+    expect(world.actions).to.deep.equal(["renew", "extend 3 107500"]);
   });
 
   it("sets up a new node and reports it", async () => {
     const world = new World();
     await world.round();
-    expect(world.acts).to.include.members([
+    expect(world.actions).to.include.members([
       "use-key",
       "write-hosts",
       "start-unit",
@@ -308,15 +308,15 @@ describe("slurm: the role", () => {
       world.machine = { ...BARE, keyFiles: { current: secret(1), next: secret(2) } };
       return world;
     };
-    const said = (world: World) =>
-      world.acts.filter((act) => /^(pause|resume|use-key|restart-unit)/.test(act));
+    const keyActions = (world: World) =>
+      world.actions.filter((act) => /^(pause|resume|use-key|restart-unit)/.test(act));
 
     it("pauses new connections until munge has the key", async () => {
       const world = rotating("munge");
       await world.round();
-      expect(said(world)).to.deep.equal([]);
+      expect(keyActions(world)).to.deep.equal([]);
       await world.round();
-      expect(said(world)).to.deep.equal(["pause 10.86.0.0/16", "use-key", "restart-unit", "resume"]);
+      expect(keyActions(world)).to.deep.equal(["pause 10.86.0.0/16", "use-key", "restart-unit", "resume"]);
     });
 
     it("schedules a round shortly before it", async () => {
@@ -333,7 +333,7 @@ describe("slurm: the role", () => {
       await world.round();
       world.now += 20;
       await world.round();
-      expect(said(world)).to.deep.equal(["use-key", "restart-unit"]);
+      expect(keyActions(world)).to.deep.equal(["use-key", "restart-unit"]);
     });
 
     it("pauses nothing with auth/slurm, which accepts both keys", async () => {
@@ -341,18 +341,18 @@ describe("slurm: the role", () => {
       await world.round();
       world.now += SWITCH_MS - 10;
       await world.round();
-      expect(said(world)).to.deep.equal([]);
+      expect(keyActions(world)).to.deep.equal([]);
     });
   });
 
   it("keeps the report from before a restart until SLURM responds, or for 20 s", async () => {
-    for (const [answersAt, reportedAt] of [
+    for (const [respondsAt, reportedAt] of [
       [9000, 9000],
       [Infinity, 21_000],
     ] as const) {
       const world = new World();
       world.machine = { ...world.machine, units: RUNNING };
-      world.view = async () => (world.now >= answersAt ? { states: ["IDLE"] } : "silence");
+      world.view = async () => (world.now >= respondsAt ? { states: ["IDLE"] } : "silence");
       for (; world.now < reportedAt; world.now += 3000) {
         await world.round();
         expect(world.role.report()).to.equal(undefined);
@@ -409,10 +409,10 @@ describe("slurm: the role", () => {
     };
     await rounds(60_000);
     const restarts = world.slurmdRestarts;
-    expect(world.acts).not.to.include("reload-unit");
+    expect(world.actions).not.to.include("reload-unit");
     world.api = seen({ lease: lease({ epoch: 4, holder: OTHER.name }) });
     await rounds(120_000);
-    expect(world.acts.filter((act) => act === "reload-unit")).to.have.length(1);
+    expect(world.actions.filter((act) => act === "reload-unit")).to.have.length(1);
     expect(world.slurmdRestarts).to.equal(restarts);
   });
 
@@ -451,7 +451,7 @@ describe("slurm: the role", () => {
     world.machine = { ...world.machine, units: RUNNING };
     world.waitingFor = ["accounts"];
     await world.round();
-    expect(world.acts).to.not.include("stop-unit");
+    expect(world.actions).to.not.include("stop-unit");
     expect(world.role.report()?.slurmd).to.deep.equal({ state: "Running" });
   });
 
@@ -459,7 +459,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.broken = "write-environment";
     await world.round();
-    expect(world.acts).not.to.include("start-unit");
+    expect(world.actions).not.to.include("start-unit");
   });
 
   it("does not restart slurmd while slurmctld is unresponsive", async () => {
@@ -492,11 +492,11 @@ describe("slurm: the role", () => {
 
   it("reports slurmctld's message, and tries a rejected configuration once", async () => {
     const world = new World();
-    world.refusal = "scontrol: fatal: Unable to process configuration file";
+    world.rejection = "scontrol: fatal: Unable to process configuration file";
     world.controller = { ...RUNS, configHash: "before" };
     for (let times = 0; times < 6; times += 1, world.now += 5000) await world.round();
-    expect(world.acts.filter((act) => act === "apply-config")).to.have.length(1);
-    expect(world.role.report()?.configRefused).to.deep.equal({ hash: CONFIG.hash, message: world.refusal });
+    expect(world.actions.filter((act) => act === "apply-config")).to.have.length(1);
+    expect(world.role.report()?.configRefused).to.deep.equal({ hash: CONFIG.hash, message: world.rejection });
     expect(world.role.report()?.configHash).to.equal("before");
   });
 
@@ -505,17 +505,17 @@ describe("slurm: the role", () => {
     world.api = seen({ lease: lease({ isReleaseWanted: true }) });
     world.controller = RUNS;
     await world.round();
-    expect(world.acts).to.include("stop-controller").and.not.include("give back");
+    expect(world.actions).to.include("stop-controller").and.not.include("release lease");
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     world.isCutOff = true;
     world.now += 5000;
     await world.round();
-    expect(world.acts).not.to.include("give back");
+    expect(world.actions).not.to.include("release lease");
     expect(world.role.report()?.slurmd?.message).to.include("no majority");
     world.isCutOff = false;
     world.now += 5000;
     await world.round();
-    expect(world.acts.slice(-3)).to.deep.equal(["save", "release", "give back"]);
+    expect(world.actions.slice(-3)).to.deep.equal(["save", "release", "release lease"]);
   });
 
   it("starts slurmctld as soon as the state is in place, and not before", async () => {
@@ -523,7 +523,7 @@ describe("slurm: the role", () => {
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     world.copy = copy("follows");
     await world.round();
-    expect(world.acts).to.include("lead 3").and.not.include("start-controller");
+    expect(world.actions).to.include("lead 3").and.not.include("start-controller");
     world.copy = copy("takes-over");
     world.now += 500;
     await world.round();
@@ -531,11 +531,11 @@ describe("slurm: the role", () => {
     world.now += 3000;
     await world.round();
     expect(world.role.report()?.slurmd?.message).to.include("waiting for a majority");
-    expect(world.acts).not.to.include("start-controller");
+    expect(world.actions).not.to.include("start-controller");
     world.copy = copy("leads");
     world.now += 500;
     await world.round();
-    expect(world.acts.at(-1)).to.equal("start-controller");
+    expect(world.actions.at(-1)).to.equal("start-controller");
   });
 
   it("renews the Lease for a limited time during a takeover, without extending the deadline", async () => {
@@ -543,8 +543,8 @@ describe("slurm: the role", () => {
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     world.copy = copy("takes-over");
     for (; world.now < 120_000; world.now += 500) await world.renew();
-    expect(world.acts.every((act) => act === "renew")).to.equal(true);
-    expect(world.acts).to.have.length.within(24 / 2, 24 / 1.25);
+    expect(world.actions.every((act) => act === "renew")).to.equal(true);
+    expect(world.actions).to.have.length.within(24 / 2, 24 / 1.25);
   });
 
   it("renews the Lease only while a takeover makes progress", async () => {
@@ -552,11 +552,11 @@ describe("slurm: the role", () => {
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     const renewedWith = async (left: number): Promise<boolean> => {
       world.copy = copy("takes-over", { role: { kind: "candidate", epoch: 3, waitingFor: "blocks", left } });
-      const before = world.acts.length;
+      const before = world.actions.length;
       // Long enough for a renewal to be due.
       world.now += 5000;
       await world.renew();
-      return world.acts.length > before;
+      return world.actions.length > before;
     };
     for (let left = 1000; left > 0; left -= 10)
       expect(await renewedWith(left), `${left} left`).to.equal(true);
@@ -576,38 +576,38 @@ describe("slurm: the role", () => {
     world.copy = copy("leads");
     world.now += 500;
     await world.renew();
-    expect(world.acts).to.deep.equal(["renew", "renew", "extend 3 108010"]);
+    expect(world.actions).to.deep.equal(["renew", "renew", "extend 3 108010"]);
   });
 
   it("extends the deadline and the Lease across a restart of node-agent", async () => {
     const world = new World();
     world.controller = RUNS;
     await world.extendForRestart();
-    expect(world.acts, "nobody has vouched for it").to.deep.equal([]);
+    expect(world.actions, "before the first renewal").to.deep.equal([]);
     await world.renew();
-    expect(world.lasting).to.equal(8);
+    expect(world.leaseDuration).to.equal(8);
     world.now = 1000;
     await world.extendForRestart();
-    expect(world.acts.slice(2)).to.deep.equal(["renew", "extend 3 120500"]);
-    expect(world.lasting).to.equal(20);
+    expect(world.actions.slice(2)).to.deep.equal(["renew", "extend 3 120500"]);
+    expect(world.leaseDuration).to.equal(20);
 
     const next = new World();
     next.controller = RUNS;
     next.api = seen({ lease: lease({ leaseSeconds: 20 }) });
-    const lasting: unknown[] = [];
+    const leaseDuration: unknown[] = [];
     for (next.now = 3000; next.now < 30_000; next.now += 2000) {
       await next.renew();
-      lasting.push(next.lasting);
+      leaseDuration.push(next.leaseDuration);
     }
     // The Lease covers the previous process's deadline, and then returns to its normal duration.
-    expect(lasting.slice(0, 8)).to.deep.equal([20, 18, 16, 14, 12, 10, 8, 8]);
-    expect(next.acts[1], "what it grants itself").to.equal("extend 3 110500");
+    expect(leaseDuration.slice(0, 8)).to.deep.equal([20, 18, 16, 14, 12, 10, 8, 8]);
+    expect(next.actions[1], "the new process's own deadline").to.equal("extend 3 110500");
 
     // The watched Lease may be outdated, so the fencer's deadline counts too.
-    const misled = new World();
-    misled.controller = { ...RUNS, fencer: fencer({ deadlineMs: 119_500 }) };
-    await misled.renew();
-    expect(misled.lasting).to.equal(20);
+    const outdated = new World();
+    outdated.controller = { ...RUNS, fencer: fencer({ deadlineMs: 119_500 }) };
+    await outdated.renew();
+    expect(outdated.leaseDuration).to.equal(20);
   });
 
   it("does not extend them if the node shuts down, or another node leads", async () => {
@@ -616,9 +616,9 @@ describe("slurm: the role", () => {
       world.controller = RUNS;
       await world.renew();
       Object.assign(world, change);
-      const before = world.acts.length;
+      const before = world.actions.length;
       await world.extendForRestart();
-      expect(world.acts.slice(before)).to.deep.equal([]);
+      expect(world.actions.slice(before)).to.deep.equal([]);
     }
   });
 
@@ -716,7 +716,7 @@ describe("slurm: the role", () => {
     world.copy = copy("leads");
     world.api = seen({ lease: lease({ replicas: [ME.name] }) });
     await world.maintainReplica();
-    expect(world.acts).to.deep.equal(["open", "replicas 1"]);
+    expect(world.actions).to.deep.equal(["open", "replicas 1"]);
   });
 
   const tokenKeys: readonly {
@@ -724,10 +724,10 @@ describe("slurm: the role", () => {
     readonly controller: World["controller"];
     readonly generation: number | undefined;
   }[] = [
-    { name: "those of the API", controller: RUNS, generation: keys().current.generation },
-    { name: "of another key", controller: { ...RUNS, tokenKeyDigest: "another" }, generation: undefined },
-    { name: "none yet", controller: { ...RUNS, tokenKeyDigest: undefined }, generation: undefined },
-    { name: "none, where none runs", controller: { unit: "inactive" }, generation: undefined },
+    { name: "the key from the API", controller: RUNS, generation: keys().current.generation },
+    { name: "another key", controller: { ...RUNS, tokenKeyDigest: "another" }, generation: undefined },
+    { name: "no key yet", controller: { ...RUNS, tokenKeyDigest: undefined }, generation: undefined },
+    { name: "no running slurmctld", controller: { unit: "inactive" }, generation: undefined },
   ];
   for (const { name, controller, generation } of tokenKeys)
     it(`reports the generation of slurmctld's token key: ${name}`, async () => {

@@ -4,19 +4,19 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { readSecret, writeSecret } from "../../src/roles/slurm/drivers/files.ts";
 
-describe("slurm: a key file that another program changed", () => {
+describe("slurm: a key file that another process changed", () => {
   const { username, uid, gid } = userInfo();
   const key = Buffer.from("key");
-  let folder: string;
+  let directory: string;
   let path: string;
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "slurm-secret-"));
-    path = join(folder, "removed", "key");
+    directory = await mkdtemp(join(tmpdir(), "slurm-secret-"));
+    path = join(directory, "removed", "key");
     await writeSecret(path, key, username);
   });
 
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   it("is written although its directory is missing", async () => {
     expect(await readSecret(path, username)).to.deep.equal(key);

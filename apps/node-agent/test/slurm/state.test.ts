@@ -9,7 +9,7 @@ import {
 import { copy, lease, ME, OTHER, THIRD } from "./fixtures.ts";
 
 const EMPTY: StateObserved = { kind: "closed", isKept: false };
-const KEPT: StateObserved = { kind: "closed", isKept: true };
+const WITH_DATA: StateObserved = { kind: "closed", isKept: true };
 
 describe("slurm: the local replica of the state", () => {
   const open = [{ kind: "open" }];
@@ -28,11 +28,11 @@ describe("slurm: the local replica of the state", () => {
     },
     {
       name: "opens if it has data, whatever the Lease names",
-      state: KEPT,
+      state: WITH_DATA,
       lease: lease({ holder: OTHER.name, replicas: [OTHER.name] }),
       expected: open,
     },
-    { name: "opens without a Lease if it has data", state: KEPT, lease: undefined, expected: open },
+    { name: "opens without a Lease if it has data", state: WITH_DATA, lease: undefined, expected: open },
     { name: "is never closed", state: copy("follows"), lease: undefined, expected: [] },
     {
       name: "applies the replica set on the holder",
@@ -54,16 +54,16 @@ describe("slurm: the local replica of the state", () => {
       expected: [],
     },
   ];
-  for (const { name, state, lease: seen, expected } of cases) {
+  for (const { name, state, lease: observedLease, expected } of cases) {
     it(name, () => {
-      const action = planState(state, seen, ME.name);
+      const action = planState(state, observedLease, ME.name);
       expect(action === undefined ? [] : [action]).to.deep.equal(expected);
     });
   }
 
   it("has the role in an epoch that its fixture names", () => {
-    for (const standing of ["closed", "outvoted", "follows", "led", "takes-over", "leads"] as const)
-      expect(standingIn(3, copy(standing))).to.equal(standing);
+    for (const replicaRole of ["closed", "outvoted", "follows", "led", "takes-over", "leads"] as const)
+      expect(standingIn(3, copy(replicaRole))).to.equal(replicaRole);
   });
 
   it("only follows in this epoch if it leads an older one", () => {
@@ -86,7 +86,7 @@ describe("slurm: the local replica of the state", () => {
     expect(stateProblems(copy("takes-over"), undefined)).to.deep.equal([]);
     expect(stateProblems(copy("outvoted"), lease()).join()).to.include("leads controller epoch 4");
     expect(stateProblems(copy("outvoted"), undefined)).to.deep.equal([]);
-    expect(stateProblems({ ...KEPT, trouble: "a disk" }, undefined)).to.deep.equal([
+    expect(stateProblems({ ...WITH_DATA, trouble: "a disk" }, undefined)).to.deep.equal([
       "the controller's saved state: a disk",
     ]);
     expect(stateProblems(copy("follows", { trouble: "full" }), undefined).join()).to.include("full");

@@ -23,7 +23,7 @@ const WATCHED = [
 ] as const;
 
 /** Every watch stalls after its next event. */
-const DEAF: Faults = { request: () => undefined, watch: () => ({ kind: "silence" }) };
+const STALLED_WATCHES: Faults = { request: () => undefined, watch: () => ({ kind: "silence" }) };
 
 function renewed(second: number): string {
   return `2026-01-01T00:00:0${second}.000000Z`;
@@ -77,7 +77,7 @@ describe("SLURM's objects as node-agent sees them", () => {
       timeoutMs: 5000,
       everyMs: 5,
     });
-    fake.faults = DEAF;
+    fake.faults = STALLED_WATCHES;
     fake.world.mergePatch("leases", KEY, { spec: { renewTime: renewed(1) } });
     await waitFor(() => isSeen(1), { what: "the last event", timeoutMs: 5000, everyMs: 5 });
     fake.world.mergePatch("leases", KEY, { spec: { renewTime: renewed(2) } });
@@ -87,12 +87,12 @@ describe("SLURM's objects as node-agent sees them", () => {
         { wallTimeMs: Date.parse(renewed(3)), leaseSeconds: 6 },
         AbortSignal.timeout(5000),
       );
-    const refused = await renew().then(
+    const failure = await renew().then(
       () => undefined,
       (error: unknown) => error,
     );
-    expect(refused).to.be.instanceOf(KubeError).with.property("isConflict", true);
-    expect(isSeen(2), "what stands there is known").to.equal(true);
+    expect(failure).to.be.instanceOf(KubeError).with.property("isConflict", true);
+    expect(isSeen(2), "the stored Lease is known").to.equal(true);
     await renew();
     expect(isSeen(3)).to.equal(true);
     expect(fake.world.get("leases", KEY)).to.have.nested.property("spec.renewTime", renewed(3));

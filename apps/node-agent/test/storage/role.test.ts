@@ -90,7 +90,7 @@ describe("the storage role", () => {
   const stored = async (path = STORAGE_DESIRED_PATH) =>
     JSON.parse(await readFile(join(root, path), "utf8")) as unknown;
 
-  it("stores the desired state for root alone, and keeps it when the objects are gone", async () => {
+  it("stores the desired state for root only, and keeps it when the objects are gone", async () => {
     objects.set("storage-directories", { data: { "directories.json": '{"version":1}' } });
     await offer(SPEC);
     objects.clear();
@@ -107,7 +107,7 @@ describe("the storage role", () => {
     expect(await stored()).to.deep.equal(SPEC);
   });
 
-  it("takes no part in a founding while it has data, and sets its keys aside for another file system", async () => {
+  it("does not join the creation of a new file system while it has data, and archives its keys for another one", async () => {
     await put(STORAGE_REPORT_PATH, MOUNTED);
     await offer(SPEC);
     await offer({ ...SPEC, fsid: otherFsid, founder: "n-a" });
@@ -133,7 +133,7 @@ describe("the storage role", () => {
     expect(role.status()?.storage?.stale).to.equal(true);
   });
 
-  it("marks a stale report, and passes nothing of it on about the cluster", async () => {
+  it("marks a stale report, and omits its cluster-wide fields", async () => {
     const report = { ...MOUNTED, directories: { observedAt: "2026-01-01T00:00:00Z", hasUserFiles: false } };
     await put(STORAGE_REPORT_PATH, report);
     await offer(SPEC);

@@ -15,9 +15,9 @@ export interface AccountSources {
 }
 
 /**
- * Returns all accounts that should exist, or undefined if the sources do not tell. SlurmCluster.spec.users applies
- * directly, so that it works without workspace-operator. A ClusterUser of its own has precedence over an entry there.
- * On a node outside SLURM, the entries' accounts are locked, except those of administrators.
+ * Returns all accounts that should exist, or undefined if the sources do not determine them. SlurmCluster.spec.users applies
+ * directly, so that it works without workspace-operator. A ClusterUser of its own has precedence over an entry there. On a node
+ * outside SLURM, the entries' accounts are locked, except those of administrators.
  */
 export function desiredAccounts(sources: AccountSources): readonly DesiredAccount[] | undefined {
   const { list, savedList, slurmUsers, isOutsideSlurm } = sources;

@@ -142,7 +142,7 @@ export class AccountsRole implements NodeRole {
       return {};
     }
     const failures: string[] = [];
-    // A full disk must not keep an account from being locked, so each step runs whatever became of the others.
+    // A full disk must not keep an account from being locked, so each step runs even if the others fail.
     const attempt = (what: string, step: Promise<void>): Promise<void> =>
       step.catch((error: unknown) => void failures.push(`cannot ${what}: ${describeError(error)}`));
     if (list) await attempt("save the list of accounts", host.saveList(list));

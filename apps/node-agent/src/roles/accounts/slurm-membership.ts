@@ -23,7 +23,7 @@ export class SlurmMembership {
     this.#sources = sources;
   }
 
-  /** Undefined until the API has answered. While the configuration is missing or damaged, the last answer stays. */
+  /** Undefined until the API has responded. While the configuration is missing or damaged, the last result stays. */
   async isOutside(
     cluster: SlurmClusterObject | undefined,
     signal: AbortSignal,

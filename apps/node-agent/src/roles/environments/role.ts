@@ -24,7 +24,7 @@ export class EnvironmentsRole implements NodeRole {
   readonly #context: Context;
   readonly #files: EnvironmentFiles;
   #nodeName: string | undefined;
-  #seen:
+  #observed:
     | { readonly desired: EnvironmentsDesired | undefined; readonly report: EnvironmentsNodeStatus }
     | undefined;
 
@@ -50,15 +50,15 @@ export class EnvironmentsRole implements NodeRole {
   }
 
   status(): RoleStatus | undefined {
-    return this.#seen && { environments: this.#seen.report };
+    return this.#observed && { environments: this.#observed.report };
   }
 
   conditions(): readonly RoleCondition[] | undefined {
-    return this.#seen && [readyCondition(this.#seen.desired, this.#seen.report)];
+    return this.#observed && [readyCondition(this.#observed.desired, this.#observed.report)];
   }
 
   isReadyForJobs(): boolean {
-    return this.#seen !== undefined && mayTakeJobs(this.#seen.desired, this.#seen.report);
+    return this.#observed !== undefined && mayTakeJobs(this.#observed.desired, this.#observed.report);
   }
 
   stop(): Promise<void> {
@@ -79,7 +79,7 @@ export class EnvironmentsRole implements NodeRole {
   async #readReport(source: Source): Promise<void> {
     // The local copy lacks the environments that were created while this node was off.
     if (!source.hasSynced && !source.isRefused) return;
-    this.#seen = {
+    this.#observed = {
       desired: readDesired(source.value) ?? (await this.#files.readDesired()),
       report: await this.#files.readReport(),
     };

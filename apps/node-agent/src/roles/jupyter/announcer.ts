@@ -58,7 +58,7 @@ export class Announcer {
 
   async #reconcile(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<void> {
     const { clock, logger, timeoutScale } = this.#context;
-    const elected = spec !== undefined && isElected(await this.#ballot(spec, signal));
+    const elected = spec !== undefined && isElected(await this.#probeCandidates(spec, signal));
     const unit = await this.#host.unitState(MDNS_UNIT, signal);
     const isRunning = unit === "active" || unit === "activating";
     this.#outcome = nextOutcome(this.#outcome, elected, clock.now());
@@ -73,7 +73,7 @@ export class Announcer {
     this.#startedAt = -Infinity;
   }
 
-  async #ballot({ announcers, backend }: FrontDoorSpec, signal: AbortSignal): Promise<Ballot> {
+  async #probeCandidates({ announcers, backend }: FrontDoorSpec, signal: AbortSignal): Promise<Ballot> {
     const self = (this.#name ??= (await this.#context.self(signal)).name);
     const candidates = announcers.map(({ name }) => name);
     if (!candidates.includes(self)) return { self, candidates, answering: [], reachesProxy: false };
@@ -83,16 +83,16 @@ export class Announcer {
     const [first] = others;
     if (first && (await this.#host.answers(first.address, 443, QUICK_PROBE_TIMEOUT_MS)))
       return { self, candidates, answering: [first.name], reachesProxy: false };
-    const answers = await Promise.all(
+    const results = await Promise.all(
       others.map(({ address }) => this.#host.answers(address, 443, timeoutMs)),
     );
-    const answering = others.filter((_, index) => answers[index]).map(({ name }) => name);
-    const isAlone = others.length > 0 && answering.length === 0;
+    const reachable = others.filter((_, index) => results[index]).map(({ name }) => name);
+    const isAlone = others.length > 0 && reachable.length === 0;
     const reachesProxy =
       isAlone &&
       backend !== undefined &&
       (await this.#host.answers(backend.address, backend.port, timeoutMs));
-    return { self, candidates, answering, reachesProxy };
+    return { self, candidates, answering: reachable, reachesProxy };
   }
 
   async #check(signal: AbortSignal): Promise<void> {
@@ -104,7 +104,7 @@ export class Announcer {
     if (state === "renamed") await this.#start(NAME_IN_USE, signal);
   }
 
-  /** Avahi probes for the name at each start, and never takes it from a machine that has it. */
+  /** Avahi probes for the name at each start, and never takes it from a host that has it. */
   async #start(problem: AnnouncerStatus, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#context;
     if (this.#startedAt > -Infinity) this.#status = problem;

@@ -2,7 +2,7 @@ import { FRONT_DOOR_HOST } from "@cluster-os/api";
 
 export const AVAHI_CONFIG_FILE = "avahi.conf";
 
-/** Avahi answers on each interface with that interface's current address, so it follows DHCP by itself. */
+/** Avahi responds on each interface with that interface's current address, so it follows DHCP automatically. */
 export const AVAHI_CONFIG = `# Written by cluster-os-node-agent.
 [server]
 host-name=${FRONT_DOOR_HOST.replace(/\.local$/, "")}

@@ -15,7 +15,7 @@ import { planDoor } from "./plan.ts";
 
 const RUNNING = basename(FRONT_DOOR_RUNNING_PATH);
 const RETRY_MS = 15_000;
-/** No event reports that another program has released a port. */
+/** No event reports that another process has released a port. */
 const PORT_CHECK_MS = 5000;
 
 /** Runs haproxy with the desired state. */
@@ -58,7 +58,7 @@ export class Door {
     const listening = !spec || hasBothPorts ? [] : await host.listeningPorts();
     const plan = planDoor({ spec, unit, running, listening });
     if (plan.action === "wait") return undefined;
-    // The firewall closes before another program can take the port.
+    // The firewall closes before another process can take the port.
     if (plan.action === "close" || plan.action === "start") await host.remove(RUNNING);
     if (plan.action === "close") {
       if (unit === "active" || unit === "activating") await host.actUnit("stop", FRONT_DOOR_UNIT, signal);

@@ -1,4 +1,4 @@
-/** Who announces cluster-os.local. It needs no API: each candidate probes the other candidates' front doors. */
+/** Elects the node that announces cluster-os.local. It needs no API: each candidate probes the other candidates' front doors. */
 import type { Instant } from "@cluster-os/std";
 
 /** A node that yields is quicker than one that takes over, so that the two do not compete for the name. */
@@ -9,15 +9,15 @@ export interface Ballot {
   readonly self: string;
   /** In order of precedence. Empty if this node's front door is closed. */
   readonly candidates: readonly string[];
-  /** The other candidates whose front doors answer. */
+  /** The other candidates whose front doors respond. */
   readonly answering: readonly string[];
   readonly reachesProxy: boolean;
 }
 
-/** The first candidate that answers is elected, unless it is cut off from the rest of the cluster. */
-export function isElected({ self, candidates, answering, reachesProxy }: Ballot): boolean {
-  const isCutOff = candidates.length > 1 && answering.length === 0 && !reachesProxy;
-  return !isCutOff && candidates.find((name) => name === self || answering.includes(name)) === self;
+/** The first candidate that responds is elected, unless it is cut off from the rest of the cluster. */
+export function isElected({ self, candidates, answering: reachable, reachesProxy }: Ballot): boolean {
+  const isCutOff = candidates.length > 1 && reachable.length === 0 && !reachesProxy;
+  return !isCutOff && candidates.find((name) => name === self || reachable.includes(name)) === self;
 }
 
 export interface Outcome {

@@ -14,7 +14,7 @@ export interface DoorFacts {
   readonly unit: UnitState;
   /** What haproxy was last started or reloaded with. */
   readonly running: RunningFrontDoor | undefined;
-  /** The TCP ports on which any program listens. */
+  /** The TCP ports on which any process listens. */
   readonly listening: readonly number[];
 }
 
@@ -54,7 +54,7 @@ export function planDoor({ spec, unit, running, listening }: DoorFacts): DoorPla
     .update(JSON.stringify([...files]))
     .digest("hex");
   if (isActive && running?.digest === digest) return { action: "keep", status };
-  // mDNS is open on every node, so that the next announcer hears a conflict from its first probe on.
+  // mDNS is open on every node, so that the next announcer detects a conflict from its first probe on.
   const ports: RunningFrontDoor["ports"] = hasHttp
     ? ["443/tcp", "80/tcp", "5353/udp"]
     : ["443/tcp", "5353/udp"];

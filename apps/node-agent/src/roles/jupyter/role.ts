@@ -26,7 +26,7 @@ const CONSOLE = basename(JUPYTER_CONSOLE_PATH);
 
 const readSpec = parsedOnce(({ data }: Secret) => parseSecretJson(FrontDoorSpec, data?.[FRONT_DOOR_KEY]));
 
-/** The front door of JupyterHub on this node. It changes nothing until the API has answered, and outlives node-agent. */
+/** The front door of JupyterHub on this node. It changes nothing until the API has responded, and outlives node-agent. */
 export class JupyterRole implements NodeRole {
   readonly name = "jupyter";
   readonly #host: JupyterHost;

@@ -18,8 +18,8 @@ export function planCompletions(names: readonly string[], bytes: number): Comple
   if (bytes < PART_BYTES) return undefined;
   const parts = names.filter(isPart).sort();
   const last = Number(parts.at(-1)?.slice(COMPLETIONS.length + 1) ?? 0);
-  const aside = `${COMPLETIONS}.${String(last + 1).padStart(8, "0")}`;
-  return { aside, remove: [...parts, aside].slice(0, -PARTS) };
+  const rotatedName = `${COMPLETIONS}.${String(last + 1).padStart(8, "0")}`;
+  return { aside: rotatedName, remove: [...parts, rotatedName].slice(0, -PARTS) };
 }
 
 /** Whether slurmctld still writes to the last rotated part, because the signal to reopen the log was not sent or was missed. */

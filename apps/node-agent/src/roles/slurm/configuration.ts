@@ -40,7 +40,7 @@ const FAILED_STARTS = 3;
 export function planConfig(
   observed: ConfigObserved & { readonly fencer?: FencerStatus | undefined },
   { hash, files }: SlurmConfig,
-  standing: Standing,
+  replicaRole: Standing,
 ): readonly ConfigAction[] {
   const { fencer, configHash, isConfigTorn = false, configRecord: { ran, refused } = {} } = observed;
   const apply = { kind: "apply-config", config: { hash, files } } as const;
@@ -58,7 +58,7 @@ export function planConfig(
     return [];
   }
   // Until the state has been restored, the record may be outdated.
-  if (standing !== "leads") return [];
+  if (replicaRole !== "leads") return [];
   if (ran && signerOf(ran.files) === signerOf(files) && !isFailing(fencer))
     return ran.hash === inPlace ? [] : [{ kind: "restore-config", config: ran }];
   return hash === inPlace || isRefused ? [] : [apply];
@@ -74,10 +74,10 @@ function isFailing(fencer: FencerStatus | undefined): boolean {
  */
 export function judgeReload(
   pid: number,
-  hasAnswered: boolean,
+  hasResponded: boolean,
   now: FencerStatus | undefined,
 ): "taken" | "refused" | undefined {
-  if (now?.pid === pid) return hasAnswered ? "taken" : undefined;
+  if (now?.pid === pid) return hasResponded ? "taken" : undefined;
   const { code = 0, signal = 0 } = now?.lastExit ?? {};
   return code !== 0 || ![0, SIGKILL, SIGTERM].includes(signal) ? "refused" : undefined;
 }

@@ -113,13 +113,13 @@ export class ControllerRole {
   /** Whether slurmctld is stopping here while another node waits for its state. */
   isLeaving(desired: DesiredController | undefined): boolean {
     const state = this.#options.state.observe();
-    const isHeldTo = state.kind === "open" && state.status.heldUntil !== undefined;
-    return desired ? desired.lease.isReleaseWanted : isHeldTo;
+    const hasMajority = state.kind === "open" && state.status.heldUntil !== undefined;
+    return desired ? desired.lease.isReleaseWanted : hasMajority;
   }
 
   async observe(signal: AbortSignal): Promise<ControllerObserved> {
-    const { machine, state } = this.#options;
-    return { ...(await machine.observeController(signal)), state: state.observe() };
+    const { machine: driver, state } = this.#options;
+    return { ...(await driver.observeController(signal)), state: state.observe() };
   }
 
   /** Opens the local replica and applies the Lease's replica set. Returns false once there is nothing left to do. */
@@ -171,7 +171,7 @@ export class ControllerRole {
 
   /** Renews the controller's Lease if that is due, and extends slurmctld's deadline. */
   async renew(kube: SlurmKube, desired: DesiredController | undefined, signal: AbortSignal): Promise<void> {
-    const { machine, clock } = this.#options;
+    const { machine: driver, clock } = this.#options;
     const stalledMs = this.#stalledMs(desired);
     this.#desired = desired;
     this.#renewals.notify();
@@ -184,15 +184,15 @@ export class ControllerRole {
     // slurmctld may start as soon as the state is in place, without waiting for the next renewal.
     if (scope === "nothing" || (scope === "lease" && isFresh)) return;
     // Read before the renewal, so that any later delay shortens the time that is granted.
-    const requestedAtMs = machine.bootTimeMs();
+    const requestedAtMs = driver.bootTimeMs();
     const now = clock.now();
     // The previous node-agent may have granted the Lease's whole duration. The fencer knows that deadline.
     this.#lastsUntilMs ??= Math.max(
       requestedAtMs + lease.leaseSeconds * 1000,
       observed.fencer?.deadlineMs ?? 0,
     );
-    const lasting = lastingSeconds(leaseSeconds, requestedAtMs, this.#lastsUntilMs);
-    await kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds: lasting }, signal);
+    const durationSeconds = lastingSeconds(leaseSeconds, requestedAtMs, this.#lastsUntilMs);
+    await kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds: durationSeconds }, signal);
     this.#renewedAt = now;
     this.#scope = scope;
     if (scope === "lease") return;
@@ -202,12 +202,12 @@ export class ControllerRole {
 
   /** Extends the Lease and the deadline to cover a restart of node-agent. */
   async extendForRestart(kube: SlurmKube, signal: AbortSignal): Promise<void> {
-    const { machine, clock, logger } = this.#options;
+    const { machine: driver, clock, logger } = this.#options;
     const desired = this.#desired;
     if (!desired || desired.lease.isReleaseWanted || this.#ranIn !== desired.lease.epoch) return;
     if (renewalScope(await this.#observeFencing(signal), desired, 0) !== "controller") return;
-    if (!(await machine.staysUp(signal))) return;
-    const requestedAtMs = machine.bootTimeMs();
+    if (!(await driver.staysUp(signal))) return;
+    const requestedAtMs = driver.bootTimeMs();
     const leaseSeconds = Math.max(RETURN_SECONDS, desired.leaseSeconds);
     await kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds }, signal);
     await this.#grant(desired.lease.epoch, requestedAtMs, leaseSeconds, signal);
@@ -215,8 +215,8 @@ export class ControllerRole {
   }
 
   async #observeFencing(signal: AbortSignal): Promise<FencingObserved> {
-    const { machine, state } = this.#options;
-    const observed = await machine.observeFencing(signal);
+    const { machine: driver, state } = this.#options;
+    const observed = await driver.observeFencing(signal);
     this.#fencer = observed.fencer;
     this.#renewals.notify();
     return { ...observed, state: state.observe() };
@@ -228,21 +228,21 @@ export class ControllerRole {
     leaseSeconds: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const { machine, logger } = this.#options;
+    const { machine: driver, logger } = this.#options;
     this.#lastsUntilMs = Math.max(this.#lastsUntilMs ?? 0, requestedAtMs + leaseSeconds * 1000);
-    const { refused } = await machine.extend(epoch, deadlineMs(requestedAtMs, leaseSeconds), signal);
+    const { refused } = await driver.extend(epoch, deadlineMs(requestedAtMs, leaseSeconds), signal);
     if (refused !== undefined) logger.warn("the fencer rejected the lease extension", { epoch, refused });
   }
 
   /** Extends slurmctld's deadline for as long as a majority of the replicas accepts no other leader. It needs no Kubernetes API. */
   async extendByMajority(signal: AbortSignal): Promise<void> {
-    const { machine, state } = this.#options;
+    const { machine: driver, state } = this.#options;
     const deadline = heldDeadlineMs(state.observe(), this.#desired, this.#ranIn);
     if (deadline === undefined || this.#ranIn === undefined) return;
     // Repeating a deadline would restart a slurmctld that has just got SIGTERM.
-    if (deadline <= Math.max(this.#heldDeadlineMs, machine.bootTimeMs())) return;
+    if (deadline <= Math.max(this.#heldDeadlineMs, driver.bootTimeMs())) return;
     this.#heldDeadlineMs = deadline;
-    await machine.extend(this.#ranIn, deadline, signal);
+    await driver.extend(this.#ranIn, deadline, signal);
   }
 
   async #act(
@@ -251,7 +251,7 @@ export class ControllerRole {
     state: SlurmState,
     signal: AbortSignal,
   ): Promise<void> {
-    const { machine, clock, logger } = this.#options;
+    const { machine: driver, clock, logger } = this.#options;
     switch (action.kind) {
       case "take-over":
         return state.lead(action.nomination);
@@ -264,10 +264,10 @@ export class ControllerRole {
       case "stop-controller":
         // The majority must not extend the deadline from here on.
         this.#ranIn = undefined;
-        await machine.actController(action, signal);
+        await driver.actController(action, signal);
         return;
       default: {
-        const refused = await machine.actController(action, signal);
+        const refused = await driver.actController(action, signal);
         if (refused !== undefined) logger.warn("slurmctld rejected the configuration", { refused });
       }
     }

@@ -68,16 +68,16 @@ export function planController(
   const isUp = isUnitUp(observed.unit);
   if (!desired) return planLeaving(observed);
   const { config, lease } = desired;
-  const standing = standingIn(lease.epoch, observed.state);
-  if (lease.isReleaseWanted) return planRelease(observed, lease, standing);
-  const why = isUp ? whyStop(observed, desired, standing) : undefined;
+  const replicaRole = standingIn(lease.epoch, observed.state);
+  if (lease.isReleaseWanted) return planRelease(observed, lease, replicaRole);
+  const why = isUp ? whyStop(observed, desired, replicaRole) : undefined;
   if (why !== undefined) return [{ kind: "stop-controller", why }];
-  const configuration = planConfig(observed, config, standing);
+  const configuration = planConfig(observed, config, replicaRole);
   // slurmctld cannot start without a configuration. The status shows why it was rejected.
   const canStart = configuration.length > 0 || observed.configHash !== undefined;
   const isDown = !isUp && observed.unit !== "deactivating";
   return [
-    ...planTakeOver(observed, lease, standing),
+    ...planTakeOver(observed, lease, replicaRole),
     // slurmctld rejects a configuration that refers to a missing key.
     ...(tokenKeyDigest(desired.tokenKey) === observed.tokenKeyDigest
       ? []
@@ -85,7 +85,7 @@ export function planController(
     ...planDatabase(observed.database, desired.database),
     ...planMail(observed.mail, desired.mail),
     ...configuration,
-    ...(isDown && canStart && standing === "leads" ? [{ kind: "start-controller" } as const] : []),
+    ...(isDown && canStart && replicaRole === "leads" ? [{ kind: "start-controller" } as const] : []),
     ...planRest(observed, desired),
   ];
 }
@@ -98,8 +98,8 @@ function planLeaving({ unit, state, database }: ControllerObserved): readonly Co
   if (isUnitUp(unit)) return [{ kind: "stop-controller", why: "not the holder" }];
   // slurmdbd was started for a slurmctld that never ran.
   if (unit !== "deactivating" && database && isUnitUp(database.unit)) return [{ kind: "stop-database" }];
-  const isHeldTo = state.kind === "open" && state.status.heldUntil !== undefined;
-  return isHeldTo && unit !== "deactivating" ? [{ kind: "save-state" }, { kind: "release-state" }] : [];
+  const hasMajority = state.kind === "open" && state.status.heldUntil !== undefined;
+  return hasMajority && unit !== "deactivating" ? [{ kind: "save-state" }, { kind: "release-state" }] : [];
 }
 
 /** Identifies a token key without revealing it. */
@@ -115,22 +115,22 @@ function planRest(
   if (rest === undefined) return [];
   const isUp = isUnitUp(rest.unit);
   if (restAddress === undefined) return isUp ? [{ kind: "stop-rest" }] : [];
-  const isAnswered = unit === "active" && fencer !== undefined && fencer.state !== "waiting";
-  if (!isAnswered || (isUp && rest.address === restAddress)) return [];
+  const isServing = unit === "active" && fencer !== undefined && fencer.state !== "waiting";
+  if (!isServing || (isUp && rest.address === restAddress)) return [];
   return [{ kind: "start-rest", address: restAddress }];
 }
 
 function whyStop(
   { fencer, signer }: ControllerObserved,
   { lease, config }: DesiredController,
-  standing: Standing,
+  replicaRole: Standing,
 ): StopReason | undefined {
-  if (standing === "outvoted") return "another leads";
+  if (replicaRole === "outvoted") return "another leads";
   if (signer !== undefined && signer !== signerOf(config.files)) return "another signer";
   if (!fencer || fencer.state === "waiting") return undefined;
   if (fencer.epoch !== lease.epoch) return "another epoch";
   // slurmctld ran in this epoch, but the local replica was lost. The other replicas have all acknowledged changes.
-  return standing === "follows" ? "state not kept" : undefined;
+  return replicaRole === "follows" ? "state not kept" : undefined;
 }
 
 /**
@@ -140,11 +140,11 @@ function whyStop(
 function planTakeOver(
   { unit, fencer, state }: ControllerObserved,
   lease: SlurmLease,
-  standing: Standing,
+  replicaRole: Standing,
 ): readonly ControllerAction[] {
   const isQuiet = unit === "inactive" || unit === "failed" || (isUnitUp(unit) && fencer?.state === "waiting");
-  const hasLetGo = state.kind === "open" && state.status.isReleased === true;
-  const isDue = standing === "led" || hasLetGo || (standing === "follows" && isQuiet);
+  const isReleased = state.kind === "open" && state.status.isReleased === true;
+  const isDue = replicaRole === "led" || isReleased || (replicaRole === "follows" && isQuiet);
   if (!isDue) return [];
   return [{ kind: "take-over", nomination: nominationOf(lease) }];
 }
@@ -152,11 +152,11 @@ function planTakeOver(
 function planRelease(
   { unit }: ControllerObserved,
   lease: SlurmLease,
-  standing: Standing,
+  replicaRole: Standing,
 ): readonly ControllerAction[] {
   if (isUnitUp(unit)) return [{ kind: "stop-controller", why: "release wanted" }];
   if (unit === "deactivating") return [];
-  switch (standing) {
+  switch (replicaRole) {
     case "leads":
       return [{ kind: "save-state" }, { kind: "release-state" }, { kind: "give-lease-back" }];
     case "led":
@@ -169,6 +169,6 @@ function planRelease(
     case "takes-over":
       return [];
     default:
-      return standing satisfies never;
+      return replicaRole satisfies never;
   }
 }

@@ -52,18 +52,21 @@ export interface DesiredController {
 export const NOT_A_MEMBER = "not a member";
 
 /** Computes the desired state. Returns undefined if an object is missing or unreadable, which is no reason to stop anything. */
-export function desiredSlurm(seen: SlurmObjects, self: Self): DesiredSlurm | typeof NOT_A_MEMBER | undefined {
-  if (!seen.cluster || seen.cluster.metadata.deletionTimestamp !== undefined) return NOT_A_MEMBER;
-  const config = configOf(seen.config);
-  const keys = readSlurmKeys(seen.keys);
-  const spec = specOf(seen.cluster);
+export function desiredSlurm(
+  objects: SlurmObjects,
+  self: Self,
+): DesiredSlurm | typeof NOT_A_MEMBER | undefined {
+  if (!objects.cluster || objects.cluster.metadata.deletionTimestamp !== undefined) return NOT_A_MEMBER;
+  const config = configOf(objects.config);
+  const keys = readSlurmKeys(objects.keys);
+  const spec = specOf(objects.cluster);
   if (!config || !keys || !spec) return undefined;
   // The configuration is that of a deleted SlurmCluster. Its successor's has not been rendered yet.
   if (signerOf(config.files) !== spec.auth) return undefined;
   const settings = config.nodes[self.name];
   if (!settings) return NOT_A_MEMBER;
-  const lease = readSlurmLease(seen.lease);
-  const { activeController, drains = [] } = seen.cluster.status ?? {};
+  const lease = readSlurmLease(objects.lease);
+  const { activeController, drains = [] } = objects.cluster.status ?? {};
   const hasRest = spec.rest.enabled || hasRestApi(config);
   const isHolder = lease?.holder === self.name;
   // The Lease decides; the status only supplies the holder's address, and may lag.
@@ -80,7 +83,7 @@ export function desiredSlurm(seen: SlurmObjects, self: Self): DesiredSlurm | typ
     ...(address !== undefined && { controllerAddress: address }),
     ...(lease && { controllerEpoch: lease.epoch }),
     ...(self.meshNetwork !== undefined && { meshNetwork: self.meshNetwork }),
-    ...("accounting" in Object(seen.cluster.spec) && { reportsAccounting: true }),
+    ...("accounting" in Object(objects.cluster.spec) && { reportsAccounting: true }),
     ...(isHolder && {
       controller: {
         config,
@@ -89,19 +92,19 @@ export function desiredSlurm(seen: SlurmObjects, self: Self): DesiredSlurm | typ
         drains,
         tokenKey: keys.jwt,
         ...(hasRest && self.address !== undefined && { restAddress: self.address }),
-        ...servicesOf(seen, spec, config),
+        ...servicesOf(objects, spec, config),
       },
     }),
   };
 }
 
 function servicesOf(
-  seen: SlurmObjects,
+  objects: SlurmObjects,
   spec: SlurmClusterSpec,
   config: SlurmConfig,
 ): Pick<DesiredController, "database" | "mail"> {
-  const database = desiredDatabase(spec, seen.databaseLogin, config.files);
-  const mail = mailSettingsOf(spec, seen.mailLogin);
+  const database = desiredDatabase(spec, objects.databaseLogin, config.files);
+  const mail = mailSettingsOf(spec, objects.mailLogin);
   return { ...(database && { database }), ...(mail !== undefined && { mail }) };
 }
 

@@ -13,7 +13,7 @@ export type RenewalScope =
 
 export type FencingObserved = Pick<ControllerObserved, "fencer" | "configHash" | "state">;
 
-/** How long a takeover or a release may go without progress before another node gets its turn. */
+/** How long a takeover or a release may make no progress before another node is elected. */
 const PROGRESS_TIMEOUT_MS = 20_000;
 
 /** `stalledMs` is the time since the Lease last changed or the takeover last made progress. */
@@ -35,9 +35,9 @@ export function renewalScope(
  */
 function mayRun({ fencer, configHash, state }: FencingObserved, epoch: number): boolean {
   if (!fencer || configHash === undefined) return false;
-  const standing = standingIn(epoch, state);
-  if (fencer.state === "running") return fencer.epoch === epoch && standing !== "follows";
-  return fencer.state === "waiting" && fencer.epoch <= epoch && standing === "leads";
+  const replicaRole = standingIn(epoch, state);
+  if (fencer.state === "running") return fencer.epoch === epoch && replicaRole !== "follows";
+  return fencer.state === "waiting" && fencer.epoch <= epoch && replicaRole === "leads";
 }
 
 /** Covers the time that a busy kernel needs to kill slurmctld at its deadline, and the drift between two nodes' clocks within a lease. */

@@ -23,14 +23,14 @@ const STOP_MS = 4000;
 /** Resolves to undefined on a node without the package cluster-os-slurm. */
 export async function openSlurmRole(context: RoleContext): Promise<NodeRole | undefined> {
   if (!(await hasSlurm())) return undefined;
-  const machine = slurmMachine(context.logger);
-  return slurmRole(context, { machine, host: new CheckedHost(), state: openSlurmState(context) });
+  const driver = slurmMachine(context.logger);
+  return slurmRole(context, { machine: driver, host: new CheckedHost(), state: openSlurmState(context) });
 }
 
-export function slurmRole(context: RoleContext, { machine, host, state }: SlurmParts): NodeRole {
+export function slurmRole(context: RoleContext, { machine: driver, host, state }: SlurmParts): NodeRole {
   const { self, logger } = context;
   const kube = new SlurmWatch(context);
-  const role = new SlurmRole({ ...context, kube, machine, state });
+  const role = new SlurmRole({ ...context, kube, machine: driver, state });
   const checks = new NodeChecks({
     host,
     self,

@@ -1,7 +1,7 @@
 import { configOf, specOf, type SlurmObjects } from "./objects.ts";
 
 /**
- * The device files that SLURM offers on a node that takes part in it. Undefined while the configuration has none of the node's
+ * Returns the device files that SLURM offers on a participating node. Undefined while the configuration has none of the node's
  * GPUs, which may only mean that they have not been reported yet.
  */
 export function jobGpusOf({ cluster, config }: SlurmObjects, node: string): readonly string[] | undefined {

@@ -27,19 +27,19 @@ export interface JwksPlan {
  * Plans the changes to slurm.jwks at `wallTimeMs` (Unix ms). Unlike with munge, each step of a rotation installs a key before it is
  * needed, so the time of the reload does not matter. The reload is recorded last, because the next step waits for it.
  */
-export function planJwks({ text, atWork }: JwksSeen, keys: SlurmKeys, wallTimeMs: number): JwksPlan {
+export function planJwks({ text, atWork: loaded }: JwksSeen, keys: SlurmKeys, wallTimeMs: number): JwksPlan {
   const desired = renderJwks(keys, wallTimeMs);
   const { generation } = signingKeyAt(keys, wallTimeMs);
-  const desiredAtWork = atWorkWithJwks(keys, wallTimeMs);
+  const desiredLoaded = loadedJwksKeys(keys, wallTimeMs);
   const isWritten = text === desired;
-  const isLoaded = isWritten && isDeepStrictEqual(atWork, desiredAtWork);
+  const isLoaded = isWritten && isDeepStrictEqual(loaded, desiredLoaded);
   return {
     write: isWritten ? [] : [{ kind: "write-jwks", generation, text: desired }],
-    load: isLoaded ? [] : [{ kind: "load-jwks", generation, atWork: desiredAtWork }],
+    load: isLoaded ? [] : [{ kind: "load-jwks", generation, atWork: desiredLoaded }],
   };
 }
 
-function atWorkWithJwks(keys: SlurmKeys, wallTimeMs: number): KeysAtWork {
+function loadedJwksKeys(keys: SlurmKeys, wallTimeMs: number): KeysAtWork {
   const signing = signingKeyAt(keys, wallTimeMs);
   const others = [keys.current, ...(keys.next ? [keys.next] : [])].filter((key) => key !== signing);
   return { signing: keyDigest(signing.secret), others: others.map(({ secret }) => keyDigest(secret)) };

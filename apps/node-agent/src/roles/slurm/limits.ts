@@ -17,10 +17,10 @@ export interface JobLimits {
  */
 export function jobLimits(
   { cpus, cores, memoryMib }: Pick<SlurmNodeSettings, "cpus" | "cores" | "memoryMib">,
-  processors: number,
+  cpuCount: number,
 ): JobLimits {
-  const first = cores ? 0 : Math.max(0, processors - cpus);
-  const last = processors - 1;
+  const first = cores ? 0 : Math.max(0, cpuCount - cpus);
+  const last = cpuCount - 1;
   return {
     MemoryMax: String(memoryMib * 2 ** 20),
     AllowedCPUs: first === last ? String(last) : `${first}-${last}`,

@@ -32,7 +32,7 @@ export interface SlurmKube {
   seen(): SlurmObjects | undefined;
   /** Fires after each change of an object, including each renewal of the Lease. */
   readonly changed: Trigger;
-  /** Renews the version of the controller's Lease that was seen. Fails if another writer has changed it. */
+  /** Renews the last observed version of the controller's Lease. Fails if another writer has changed it. */
   renewController(renewal: Renewal, signal: AbortSignal): Promise<void>;
 }
 

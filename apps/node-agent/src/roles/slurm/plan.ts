@@ -131,19 +131,19 @@ function planStop(units: SlurmObserved["units"], unit: SlurmUnit): readonly Slur
 
 /** The limits are set before slurmd starts. A change also applies to running jobs. */
 function planLimits(
-  { limits, processors }: SlurmObserved,
+  { limits, processors: cpuCount }: SlurmObserved,
   { settings }: DesiredSlurm,
 ): readonly SlurmAction[] {
-  const desired = jobLimits(settings, processors);
+  const desired = jobLimits(settings, cpuCount);
   return isSameLimits(limits, desired) ? [] : [{ kind: "limit-jobs", limits: desired }];
 }
 
 /** This comes last, so that a fault of the kubelet does not block SLURM. */
 function planReservation(
-  { reservation, processors }: SlurmObserved,
+  { reservation, processors: cpuCount }: SlurmObserved,
   { settings }: DesiredSlurm,
 ): readonly SlurmAction[] {
-  const text = kubeletReservation(settings, processors);
+  const text = kubeletReservation(settings, cpuCount);
   return text === reservation ? [] : [{ kind: "reserve", text }];
 }
 

@@ -40,7 +40,7 @@ export class RegistrationWatch {
 
   /** slurmctld missed a ping, and could mark the node down before it sends the next. One reload shows that the node is back. */
   #missedPing: "due" | "answered" | undefined;
-  #silentAt: Instant = Number.NEGATIVE_INFINITY;
+  #unresponsiveAt: Instant = Number.NEGATIVE_INFINITY;
 
   /** Whether slurmd ran at node-agent's first observation. If not, the node has just booted. */
   #wasRunning: boolean | undefined;
@@ -70,20 +70,20 @@ export class RegistrationWatch {
   }
 
   /** Records the result of a query to the controller of `epoch`, made while slurmd ran. */
-  note(sight: NodeSight, epoch: number | undefined, now: Instant): void {
-    const isForgotten = sight === "unknown" || (sight !== "silence" && isGivenUp(sight));
+  note(result: NodeSight, epoch: number | undefined, now: Instant): void {
+    const isForgotten = result === "unknown" || (result !== "silence" && isMarkedDown(result));
     this.#forgottenSince = isForgotten ? (this.#forgottenSince ?? now) : undefined;
-    const isMissed = typeof sight !== "string" && !isForgotten && sight.states.includes("NOT_RESPONDING");
+    const isMissed = typeof result !== "string" && !isForgotten && result.states.includes("NOT_RESPONDING");
     this.#missedPing = isMissed
-      ? (this.#missedPing ?? (now - this.#silentAt < AFTER_OUTAGE_MS ? "due" : undefined))
+      ? (this.#missedPing ?? (now - this.#unresponsiveAt < AFTER_OUTAGE_MS ? "due" : undefined))
       : undefined;
-    if (sight === "silence") this.#silentAt = now;
-    if (sight === "silence") return;
+    if (result === "silence") this.#unresponsiveAt = now;
+    if (result === "silence") return;
     if (!isForgotten) this.#restarts = 0;
     this.#afterBoot &&=
-      sight !== "unknown" && hasJobs(sight) ? { since: now, ...this.#afterBoot } : undefined;
-    this.#isDropped = sight === "unknown" && (this.#isDropped || (this.#isKnown && epoch === this.#epoch));
-    this.#isKnown = sight !== "unknown";
+      result !== "unknown" && hasJobs(result) ? { since: now, ...this.#afterBoot } : undefined;
+    this.#isDropped = result === "unknown" && (this.#isDropped || (this.#isKnown && epoch === this.#epoch));
+    this.#isKnown = result !== "unknown";
     // An unknown epoch does not count as a failover.
     if (epoch === undefined) return;
     if (this.#epoch !== undefined && this.#epoch !== epoch) this.#changedSince = now;
@@ -144,6 +144,6 @@ function hasJobs({ states }: NonNullable<SlurmNodeStatus["view"]>): boolean {
  * A node that has not responded for SlurmdTimeout is DOWN, and slurmctld stops pinging it (src/slurmctld/ping_nodes.c). It would
  * stay down after the network has recovered, because slurmd registers only at its start.
  */
-function isGivenUp({ states }: NonNullable<SlurmNodeStatus["view"]>): boolean {
+function isMarkedDown({ states }: NonNullable<SlurmNodeStatus["view"]>): boolean {
   return states.includes("DOWN") && states.includes("NOT_RESPONDING");
 }

@@ -40,14 +40,14 @@ const MEMBERS_MAX = 9;
 
 /** Computes the SLURM status of this node's ClusterNode. The same observations give the same report. */
 export function slurmReport(observed: SlurmReportObserved): SlurmNodeStatus {
-  const { machine, desired, view, problems } = observed;
-  const generations = desired ? generationsOf(keysAtWork(machine, desired), desired.keys) : {};
+  const { machine: node, desired, view, problems } = observed;
+  const generations = desired ? generationsOf(loadedKeys(node, desired), desired.keys) : {};
   const message = problems.join("; ").slice(0, MESSAGE_MAX);
   const isController = observed.controller.fencer?.state === "running";
   return {
     ...(Object.keys(generations).length > 0 && { keyGenerations: generations }),
     slurmd: {
-      state: SLURMD_STATES[machine.units["slurmd.service"]],
+      state: SLURMD_STATES[node.units["slurmd.service"]],
       ...(message !== "" && { message }),
     },
     ...(view && { view }),
@@ -56,25 +56,33 @@ export function slurmReport(observed: SlurmReportObserved): SlurmNodeStatus {
     ...(desired?.reportsAccounting && {
       accounting: observed.controller.database?.isServing === true ? "Running" : "Stopped",
     }),
-    ...refusalReport(observed),
+    ...rejectionReport(observed),
     ...controllerReport(observed),
   };
 }
 
 /** Reports a rejection of the desired configuration, on whichever node it happened. */
-function refusalReport({ controller, desired }: SlurmReportObserved): Pick<SlurmNodeStatus, "configRefused"> {
+function rejectionReport({
+  controller,
+  desired,
+}: SlurmReportObserved): Pick<SlurmNodeStatus, "configRefused"> {
   const refused = controller.configRecord?.refused;
   return refused && refused.hash === desired?.controller?.config.hash ? { configRefused: refused } : {};
 }
 
-function keysAtWork({ keyFiles, jwks }: SlurmObserved, { auth }: DesiredSlurm): KeysAtWork {
+function loadedKeys({ keyFiles, jwks }: SlurmObserved, { auth }: DesiredSlurm): KeysAtWork {
   return auth === "munge" ? atWorkWithMunge(keyFiles) : (jwks.atWork ?? { others: [] });
 }
 
 /** Whether a node-agent that has just started has all inputs again: SLURM's responses, and the local replica's position. */
-export function isReportWhole({ machine, controller, view, controllerView }: SlurmReportObserved): boolean {
+export function isReportWhole({
+  machine: node,
+  controller,
+  view,
+  controllerView,
+}: SlurmReportObserved): boolean {
   const { fencer, state } = controller;
-  if (machine.units["slurmd.service"] === "active" && !view) return false;
+  if (node.units["slurmd.service"] === "active" && !view) return false;
   if (state.kind === "closed" && state.isKept) return false;
   if (fencer?.state !== "running") return true;
   return controllerView !== undefined && state.kind === "open" && state.status.acknowledged !== undefined;
@@ -93,7 +101,7 @@ function controllerReport({ controller, desired, controllerView }: SlurmReportOb
     controller: {
       epoch,
       running: isRunning,
-      ...copyReport(status),
+      ...replicaReport(status),
       ...(isRunning && { ...tokenKeyReport(controller, desired), ...controllerView }),
     },
   };
@@ -110,10 +118,10 @@ function tokenKeyReport(
 }
 
 /** The status of the local replica of the controller's state, if it is intact. */
-function copyReport(status: ReplicationStatus | undefined): Partial<ControllerStatus> {
+function replicaReport(status: ReplicationStatus | undefined): Partial<ControllerStatus> {
   if (!status) return {};
   const { position, replicas } = status.report;
-  // The operator detects a stall by the missing sequence. An older CRD would refuse a new field during an upgrade.
+  // The operator detects a stall by the missing sequence. An older CRD would reject a new field during an upgrade.
   const acknowledged = status.isStalled ? undefined : status.acknowledged;
   return {
     ...(position && { replica: position }),

@@ -7,20 +7,20 @@ type Settings = Pick<SlurmNodeSettings, "cpus" | "memoryMib" | "reserved">;
  * fit beside all jobs, and the kernel limits all pods together to the memory that is left ("Reserve Compute Resources for System
  * Daemons" in Kubernetes' documentation).
  */
-export function kubeletReservation(settings: Settings, processors: number): string {
+export function kubeletReservation(settings: Settings, cpuCount: number): string {
   const configuration = {
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",
-    ...reservedOf(settings, processors),
+    ...reservedOf(settings, cpuCount),
   };
   return `${JSON.stringify(configuration, null, 2)}\n`;
 }
 
 /** The jobs' memory is `systemReserved`, and that of the host's daemons is `kubeReserved`. The kubelet adds them up. */
-function reservedOf({ cpus, memoryMib, reserved }: Settings, processors: number): object {
+function reservedOf({ cpus, memoryMib, reserved }: Settings, cpuCount: number): object {
   const memory = `${memoryMib}Mi`;
-  // A node's only CPU is shared: a kubelet without any would refuse the control plane's own pods.
-  if (!reserved) return { systemReserved: { ...(cpus < processors && { cpu: String(cpus) }), memory } };
+  // A node's only CPU is shared: a kubelet without any would reject the control plane's own pods.
+  if (!reserved) return { systemReserved: { ...(cpus < cpuCount && { cpu: String(cpus) }), memory } };
   const hostMib = reserved.memoryMib - memoryMib;
   return {
     systemReserved: { ...(reserved.milliCpus > 0 && { cpu: `${reserved.milliCpus}m` }), memory },

@@ -97,14 +97,14 @@ export class SlurmRole {
 
   /** The loops are independent, so that a slow action or query never delays fencing. Each round returns its next period. */
   loops(): readonly LoopSpec[] {
-    const { kube, machine, state, selfChanged, readinessChanged } = this.#options;
-    const { host = anyOf(), slurmd = anyOf(), slurmctld = anyOf() } = machine.events ?? {};
+    const { kube, machine: driver, state, selfChanged, readinessChanged } = this.#options;
+    const { host = anyOf(), slurmd = anyOf(), slurmctld = anyOf() } = driver.events ?? {};
     const { holderChanged, slurmctldChanged } = this.#controller;
     const desiredChanged = anyOf(
       distinct(kube.changed, () => inputsOf(kube.seen())),
       selfChanged,
     );
-    const troubleChanged = distinct(state.changed, () =>
+    const problemsChanged = distinct(state.changed, () =>
       stateProblems(state.observe(), this.#desired?.controller?.lease),
     );
     const loop = (name: string, round: LoopSpec["round"], ...triggers: readonly Trigger[]): LoopSpec => ({
@@ -121,7 +121,7 @@ export class SlurmRole {
         readinessChanged,
         distinct(state.changed, () => phaseOf(state.observe())),
         distinct(this.#updated.trigger, () => this.#registration.isPending && this.#updatedAt),
-        throttled(anyOf(host, slurmctldChanged, troubleChanged), RECHECK_MS),
+        throttled(anyOf(host, slurmctldChanged, problemsChanged), RECHECK_MS),
       ),
       loop("slurm controller", (signal) => this.renew(signal), desiredChanged),
       loop("slurm majority", (signal) => this.extendByMajority(signal), holderChanged),
@@ -146,7 +146,7 @@ export class SlurmRole {
 
   /** Reconciles keys, names, files, units and the controller. */
   async reconcile(signal: AbortSignal): Promise<number> {
-    const { kube, machine, clock } = this.#options;
+    const { kube, machine: driver, clock } = this.#options;
     await using pause = new AsyncDisposableStack();
     const untilSwitchMs = this.#switchInMs;
     if (untilSwitchMs < SWITCH_MS) await this.#awaitSwitch(untilSwitchMs, pause, signal);
@@ -159,7 +159,7 @@ export class SlurmRole {
     // Triggered rounds do not postpone the resynchronization. Timers are not exact.
     if (now >= this.#resyncAt - FENCING_MS) {
       this.#resyncAt = now + RESYNC_MS;
-      machine.invalidate?.();
+      driver.invalidate?.();
     }
     // The switch is an instant of the wall clock, which may be stepped.
     const switchMs = this.#switchInMs;
@@ -170,7 +170,7 @@ export class SlurmRole {
     const controller = await this.#controller.reconcile(kube, this.#desired, signal);
     this.#problems = [...node.problems, ...controller.problems];
     this.#reconciled.notify();
-    await machine.publishGpus?.(this.#desired ? jobGpusOf(objects, this.#desired.nodeName) : []);
+    await driver.publishGpus?.(this.#desired ? jobGpusOf(objects, this.#desired.nodeName) : []);
     const isSettled = node.isSettled && controller.isSettled && !this.#registration.isPending;
     const periodMs = this.#controller.isLeaving(this.#desired?.controller)
       ? FENCING_MS
@@ -212,14 +212,14 @@ export class SlurmRole {
 
   /** Updates {@link report}. */
   async updateStatus(signal: AbortSignal): Promise<number> {
-    const { kube, machine, clock } = this.#options;
+    const { kube, machine: driver, clock } = this.#options;
     const now = clock.now();
     if (this.#problems === undefined) return RESYNC_MS;
     if (now < this.#updatedAt + STATUS_MS) return this.#updatedAt + STATUS_MS - now;
     this.#updatedAt = now;
     const dueAt = await this.#status.update(
       {
-        machine: await machine.observe(signal),
+        machine: await driver.observe(signal),
         controller: await this.#controller.observe(signal),
         objects: kube.seen(),
         desired: this.#desired,
@@ -252,14 +252,14 @@ export class SlurmRole {
    * Clients sign only after they have connected, so new connections are paused briefly around the switch.
    */
   async #awaitSwitch(switchMs: number, pause: AsyncDisposableStack, signal: AbortSignal): Promise<void> {
-    const { machine, self, clock, logger } = this.#options;
+    const { machine: driver, self, clock, logger } = this.#options;
     const switchAt = clock.now() + switchMs + 1;
     const remainingMs = (): number => Math.max(0, switchAt - clock.now());
     const { meshNetwork } = await self(signal);
     if (this.#desired?.auth === "munge" && meshNetwork !== undefined) {
       await delay(Math.max(0, remainingMs() - PAUSE_MS.before), signal);
       try {
-        pause.use(await machine.pauseMessages(meshNetwork));
+        pause.use(await driver.pauseMessages(meshNetwork));
         pause.defer(() => delay(PAUSE_MS.after));
       } catch (error) {
         logger.warn("cannot pause SLURM traffic for the key switch; messages may be lost", {
@@ -271,10 +271,10 @@ export class SlurmRole {
   }
 
   async #reconcileNode(signal: AbortSignal): Promise<Outcome> {
-    const { machine, notReadyForJobs, clock, logger } = this.#options;
+    const { machine: driver, notReadyForJobs, clock, logger } = this.#options;
     const now = clock.now();
     const registration = this.#registration.due(now);
-    const observed = { ...(await machine.observe(signal)), registration, waitingFor: notReadyForJobs() };
+    const observed = { ...(await driver.observe(signal)), registration, waitingFor: notReadyForJobs() };
     const { actions, problems } = planSlurm(observed, this.#desired, clock.wallTime());
     this.#registration.observeSlurmd(isUp(observed.units["slurmd.service"]));
     if (registration) this.#registration.begun(registration, now);
@@ -283,7 +283,7 @@ export class SlurmRole {
     for (const action of actions) {
       logger.info("applying a SLURM change", { [CHANGE_FIELD]: "slurm", ...describeAction(action) });
       try {
-        await machine.act(action, signal);
+        await driver.act(action, signal);
       } catch (error) {
         signal.throwIfAborted();
         failures.push(describeError(error));

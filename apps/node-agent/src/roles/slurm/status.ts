@@ -110,12 +110,12 @@ export class SlurmStatus {
   }
 
   async #updateView(
-    { objects, desired, machine }: StatusInputs,
+    { objects, desired, machine: node }: StatusInputs,
     now: Instant,
     signal: AbortSignal,
   ): Promise<Instant> {
     const { registration, timeoutScale } = this.#options;
-    if (!desired || machine.units["slurmd.service"] !== "active") {
+    if (!desired || node.units["slurmd.service"] !== "active") {
       registration.stopped();
       [this.#unreachableSince, this.#view] = [undefined, undefined];
       return Infinity;
@@ -123,13 +123,13 @@ export class SlurmStatus {
     this.#detectActivity(objects, now);
     if (now >= this.#viewDueAt) {
       this.#viewedAt = now;
-      const sight = await this.#options.machine.view(desired.nodeName, signal);
-      registration.note(sight, desired.controllerEpoch, now);
-      this.#views.queried(now, typeof sight !== "string" && isIdle(sight));
-      this.#unreachableSince = sight === "silence" ? (this.#unreachableSince ?? now) : undefined;
+      const result = await this.#options.machine.view(desired.nodeName, signal);
+      registration.note(result, desired.controllerEpoch, now);
+      this.#views.queried(now, typeof result !== "string" && isIdle(result));
+      this.#unreachableSince = result === "silence" ? (this.#unreachableSince ?? now) : undefined;
       const isOutage = now - (this.#unreachableSince ?? now) >= OUTAGE_MS * timeoutScale;
-      if (sight === "silence") this.#view = isOutage ? UNREACHABLE_VIEW : undefined;
-      else this.#view = sight === "unknown" ? UNKNOWN_VIEW : sight;
+      if (result === "silence") this.#view = isOutage ? UNREACHABLE_VIEW : undefined;
+      else this.#view = result === "unknown" ? UNKNOWN_VIEW : result;
     }
     // A Lease that is no longer renewed causes no event.
     return Math.min(this.#viewDueAt, now + VIEW_MS);
@@ -154,7 +154,7 @@ export class SlurmStatus {
   }
 
   async #manage({ desired, controller }: StatusInputs, now: Instant, signal: AbortSignal): Promise<Instant> {
-    const { machine, logger } = this.#options;
+    const { machine: driver, logger } = this.#options;
     const { fencer, configHash } = controller;
     if (!desired?.controller || fencer?.state !== "running") {
       [this.#controllerView, this.#controllerInputs] = [undefined, undefined];
@@ -166,7 +166,7 @@ export class SlurmStatus {
     if (now < this.#manages.dueAt) return this.#manages.dueAt;
     this.#manages.queried(now, false);
     try {
-      const { isIdle: isClusterIdle = false, ...view } = await machine.manage(desired.controller, signal);
+      const { isIdle: isClusterIdle = false, ...view } = await driver.manage(desired.controller, signal);
       this.#manages.queried(now, isClusterIdle);
       this.#controllerView = view;
     } catch (error) {

@@ -39,10 +39,10 @@ export class StorageFiles {
     return this.#readSpec(STORAGE_DESIRED_PATH);
   }
 
-  /** The keys of another file system are set aside, because its data may still be on this node. */
+  /** The keys of another file system are archived, because its data may still be on this node. */
   async writeDesired(spec: StorageNodeSpec, previous: StorageNodeSpec | undefined): Promise<void> {
     if (previous && previous.fsid !== spec.fsid)
-      await writeFileAtomic(this.#path(asidePath(previous.fsid)), JSON.stringify(previous), PRIVATE);
+      await writeFileAtomic(this.#path(archivePath(previous.fsid)), JSON.stringify(previous), PRIVATE);
     await writeFileAtomic(this.#path(STORAGE_DESIRED_PATH), JSON.stringify(spec), PRIVATE);
   }
 
@@ -65,7 +65,7 @@ export class StorageFiles {
   async readRecovery(fsid: string): Promise<StorageRecovery | undefined> {
     if (!StorageNodeSpec.shape.fsid.safeParse(fsid).success) return undefined;
     const current = await this.readDesired();
-    const desired = current?.fsid === fsid ? current : await this.#readSpec(asidePath(fsid));
+    const desired = current?.fsid === fsid ? current : await this.#readSpec(archivePath(fsid));
     if (desired)
       return desired.monitorKey === undefined ? undefined : { fsid, monitorKey: desired.monitorKey, desired };
     return StorageRecovery.safeParse({
@@ -87,6 +87,6 @@ export class StorageFiles {
   }
 }
 
-function asidePath(fsid: string): string {
+function archivePath(fsid: string): string {
   return `${STORAGE_DESIRED_PATH}.${fsid}`;
 }

@@ -78,7 +78,7 @@ export class StorageRole implements NodeRole {
       {
         name: "storage-recovery",
         triggers: [...sources, files.changed(STORAGE_DESIRED_PATH, STORAGE_MONITOR_KEY_PATH)],
-        round: (signal) => this.#answerRecovery(signal),
+        round: (signal) => this.#returnRecoveryKeys(signal),
       },
     ];
   }
@@ -130,14 +130,14 @@ export class StorageRole implements NodeRole {
     const nextMs = isStale ? RESYNC_MS : Math.min(RESYNC_MS, freshMs + 1);
     const isEnabled = desired?.disabled !== true;
     this.#conditions = isEnabled ? [mountedCondition({ report, isStale, hasSwitched })] : [];
-    // A status without `fsid` says that the node has no data, so there is none before the first report.
+    // A status without `fsid` means that the node has no data, so there is none before the first report.
     if (!report && !isStale) return nextMs;
     const { cluster, directories, ...own }: StorageNodeStatus = report ?? { mount: { state: "Starting" } };
-    const speaksForCluster = !isStale && own.fsid === desired?.fsid;
+    const reportsCluster = !isStale && own.fsid === desired?.fsid;
     const status = {
       ...own,
       ...(isStale && { stale: true }),
-      ...(speaksForCluster && { ...(cluster && { cluster }), ...(directories && { directories }) }),
+      ...(reportsCluster && { ...(cluster && { cluster }), ...(directories && { directories }) }),
       ...(desired && { desired: { fsid: desired.fsid, revision: desired.revision ?? 0 } }),
     };
     this.#published = nextPublished(this.#published, status, this.#context.clock.now());
@@ -158,13 +158,13 @@ export class StorageRole implements NodeRole {
     return this.#lastChange.at + STALE_MS * timeoutScale - clock.now();
   }
 
-  async #answerRecovery(signal: AbortSignal): Promise<void> {
+  async #returnRecoveryKeys(signal: AbortSignal): Promise<void> {
     const secret = (await this.#watch(signal)).recovery.value;
     if (!secret) return;
     const fsid = (await this.#files.readReport())?.status.fsid;
-    const answer = fsid === undefined ? undefined : await this.#files.readRecovery(fsid);
-    if (!answer || isDeepStrictEqual(answer, readStorageSecret(secret, StorageRecovery))) return;
-    const data = storageSecretData(answer);
+    const keys = fsid === undefined ? undefined : await this.#files.readRecovery(fsid);
+    if (!keys || isDeepStrictEqual(keys, readStorageSecret(secret, StorageRecovery))) return;
+    const data = storageSecretData(keys);
     await this.#context.useClient((client) =>
       client.replace(RESOURCES.secret, { ...secret, data }, { signal }),
     );

@@ -9,7 +9,7 @@ const NEW_KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes
 
 /** The cluster's CA, which issues client certificates to node-agents. */
 export class Authority implements Disposable {
-  readonly #folder = mkdtempSync(join(tmpdir(), "cluster-os-ca-"));
+  readonly #directory = mkdtempSync(join(tmpdir(), "cluster-os-ca-"));
 
   constructor() {
     this.#openssl(["req", "-x509", ...NEW_KEY, "-keyout", "ca.key", "-out", "ca.crt", "-subj", "/CN=test"]);
@@ -26,22 +26,22 @@ export class Authority implements Disposable {
   }
 
   sign(csrPem: string): string {
-    writeFileSync(join(this.#folder, "csr"), csrPem);
-    writeFileSync(join(this.#folder, "extensions"), "extendedKeyUsage = clientAuth\n");
+    writeFileSync(join(this.#directory, "csr"), csrPem);
+    writeFileSync(join(this.#directory, "extensions"), "extendedKeyUsage = clientAuth\n");
     const ca = ["-CA", "ca.crt", "-CAkey", "ca.key", "-CAcreateserial", "-days", "1"];
     this.#openssl(["x509", "-req", "-in", "csr", ...ca, "-extfile", "extensions", "-out", "crt"]);
     return this.#read("crt");
   }
 
   [Symbol.dispose](): void {
-    rmSync(this.#folder, { recursive: true });
+    rmSync(this.#directory, { recursive: true });
   }
 
   #read(file: string): string {
-    return readFileSync(join(this.#folder, file), "utf8");
+    return readFileSync(join(this.#directory, file), "utf8");
   }
 
   #openssl(args: readonly string[]): void {
-    execFileSync("openssl", args, { cwd: this.#folder, stdio: "pipe" });
+    execFileSync("openssl", args, { cwd: this.#directory, stdio: "pipe" });
   }
 }

@@ -15,17 +15,17 @@ const PATIENCE_MS = 40_000;
 /** Nodes on loopback addresses, and an API with one Lease. The test acts as the operator. */
 export class Cluster implements AsyncDisposable {
   readonly machines: ReadonlyMap<string, Machine>;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #changes = new Notifier();
   #lease: SlurmLease;
   #config = configOf("ClusterName=cluster\n");
   /** The API accepts no writes and sends no events. */
   isApiAway = false;
 
-  constructor(folder: string, machines: ReadonlyMap<string, Machine>) {
-    this.#folder = folder;
-    this.machines = machines;
-    this.#lease = lease({ epoch: 1, replicas: [...machines.keys()], mayFound: true });
+  constructor(directory: string, simulatedNodes: ReadonlyMap<string, Machine>) {
+    this.#directory = directory;
+    this.machines = simulatedNodes;
+    this.#lease = lease({ epoch: 1, replicas: [...simulatedNodes.keys()], mayFound: true });
   }
 
   get lease(): SlurmLease {
@@ -47,29 +47,29 @@ export class Cluster implements AsyncDisposable {
     this.#changes.notify();
   }
 
-  /** The first `kept` nodes have replicas, and the first one is the controller. */
-  static async open(names: readonly string[], kept = names.length): Promise<Cluster> {
-    const folder = await mkdtemp(join(tmpdir(), "cluster-os-slurm-"));
+  /** The first `replicaCount` nodes have replicas, and the first one is the controller. */
+  static async open(names: readonly string[], replicaCount = names.length): Promise<Cluster> {
+    const directory = await mkdtemp(join(tmpdir(), "cluster-os-slurm-"));
     using authority = new Authority();
     const addresses = new Map(names.map((name, at) => [name, `127.0.0.${21 + at}`]));
     const port = await freePort([...addresses.values()]);
-    const machines = new Map<string, Machine>();
-    const cluster = new Cluster(folder, machines);
+    const simulatedNodes = new Map<string, Machine>();
+    const cluster = new Cluster(directory, simulatedNodes);
     for (const [name, address] of addresses) {
-      const machine = new Machine({
+      const node = new Machine({
         name,
         address,
         port,
-        folder: join(folder, name),
+        folder: join(directory, name),
         credentials: authority.issue(name),
         meshAddressOf: (other) => addresses.get(other),
         kubeOf: (of) => cluster.#kubeOf(of),
       });
-      machines.set(name, machine);
+      simulatedNodes.set(name, node);
     }
-    const replicas = names.slice(0, kept);
+    const replicas = names.slice(0, replicaCount);
     cluster.lease = lease({ epoch: 1, holder: names[0] ?? "", replicas, mayFound: true });
-    for (const machine of machines.values()) machine.startAgent();
+    for (const node of simulatedNodes.values()) node.startAgent();
     return cluster;
   }
 
@@ -87,8 +87,8 @@ export class Cluster implements AsyncDisposable {
     this.lease = { ...this.lease, ...changes };
   }
 
-  until(what: string, look: () => boolean | Promise<boolean>): Promise<true> {
-    return waitFor(async () => (await look()) || undefined, { what, timeoutMs: PATIENCE_MS, everyMs: 20 });
+  until(what: string, check: () => boolean | Promise<boolean>): Promise<true> {
+    return waitFor(async () => (await check()) || undefined, { what, timeoutMs: PATIENCE_MS, everyMs: 20 });
   }
 
   runs(name: string): Promise<true> {
@@ -101,8 +101,8 @@ export class Cluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const machine of this.machines.values()) await machine.stopAgent();
-    await rm(this.#folder, { recursive: true });
+    for (const node of this.machines.values()) await node.stopAgent();
+    await rm(this.#directory, { recursive: true });
   }
 
   #kubeOf(name: string) {
@@ -113,7 +113,7 @@ export class Cluster implements AsyncDisposable {
       seen: () => seen({ lease: this.lease, config: { ...this.config, nodes } }),
       renewController: async ({ leaseSeconds }: Renewal): Promise<void> => {
         if (this.isApiAway) throw new Error("connection refused");
-        if (this.lease.holder !== name) throw new Error("somebody else wrote the Lease");
+        if (this.lease.holder !== name) throw new Error("another writer changed the Lease");
         if (leaseSeconds !== "given back") {
           this.lease = { ...this.lease, leaseSeconds };
           return;

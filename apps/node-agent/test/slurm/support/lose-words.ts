@@ -18,11 +18,11 @@ import { planConfig } from "../../../src/roles/slurm/configuration.ts";
 import { fencer } from "../fixtures.ts";
 
 /** While this file exists, the request that it names does not reach slurmctld. */
-const LOST = "/run/lost";
+const DROP_FILE = "/run/lost";
 const PROGRAMS = {
   systemctl: "echo Id=cluster-os-slurmctld.service; echo ActiveState=active",
-  scontrol: `if [ "$1" = reconfigure ] && grep -qs reconfigure ${LOST}; then exit 1; fi; exec /usr/bin/scontrol "$@"`,
-  setpriv: `if grep -qs signal ${LOST}; then exit 1; fi; exec /usr/bin/setpriv "$@"`,
+  scontrol: `if [ "$1" = reconfigure ] && grep -qs reconfigure ${DROP_FILE}; then exit 1; fi; exec /usr/bin/scontrol "$@"`,
+  setpriv: `if grep -qs signal ${DROP_FILE}; then exit 1; fi; exec /usr/bin/setpriv "$@"`,
 };
 const TRIAL = "/usr/lib/cluster-os/libexec/try-slurmctld";
 const OWNERS = {
@@ -31,7 +31,7 @@ const OWNERS = {
 };
 
 const signal = AbortSignal.timeout(100_000);
-const machine = slurmMachine(silentLogger);
+const driver = slurmMachine(silentLogger);
 let pid = 0;
 
 async function prepare(): Promise<void> {
@@ -41,11 +41,15 @@ async function prepare(): Promise<void> {
   await mkdir(new URL(".", `file://${TRIAL}`), { recursive: true });
   await copyFile(new URL("../../../../../infra/systemd/libexec/try-slurmctld", import.meta.url), TRIAL);
   await chmod(TRIAL, 0o755);
-  for (const folder of [...Object.values(OWNERS).flat(), SLURM_PATHS.controller, "/run/cluster-os-slurmctld"])
-    await mkdir(folder, { recursive: true });
+  for (const directory of [
+    ...Object.values(OWNERS).flat(),
+    SLURM_PATHS.controller,
+    "/run/cluster-os-slurmctld",
+  ])
+    await mkdir(directory, { recursive: true });
   await writeFile("/etc/munge/munge.key", new Uint8Array(128).fill(7), { mode: 0o400 });
-  for (const [user, folders] of Object.entries(OWNERS))
-    await execa("chown", ["-R", `${user}:${user}`, ...folders]);
+  for (const [user, directories] of Object.entries(OWNERS))
+    await execa("chown", ["-R", `${user}:${user}`, ...directories]);
   await execa("setpriv", ["--reuid=munge", "--regid=munge", "--clear-groups", "munged"]);
   createServer((socket) => socket.end(`${JSON.stringify(fencer({ pid }))}\n`)).listen(
     "/run/cluster-os-slurmctld/fence.sock",
@@ -55,8 +59,8 @@ async function prepare(): Promise<void> {
 async function startSlurmctld(): Promise<void> {
   const args = ["--reuid=slurm", "--regid=slurm", "--clear-groups", "slurmctld", "-D"];
   pid = execa("setpriv", args, { reject: false, env: CONTROLLER_ENVIRONMENT }).pid ?? 0;
-  const answers = async () => !(await scontrol(["ping"], signal)).failed;
-  await waitFor(answers, { what: "slurmctld", timeoutMs: 30_000, signal });
+  const responds = async () => !(await scontrol(["ping"], signal)).failed;
+  await waitFor(responds, { what: "slurmctld", timeoutMs: 30_000, signal });
 }
 
 /** One round of node-agent. Resolves with whether there was something to do. */
@@ -64,7 +68,7 @@ async function round(desired: SlurmConfig): Promise<boolean> {
   const state = pid === 0 ? "waiting" : "running";
   const observed = { ...(await observeConfiguration()), fencer: fencer({ pid, state }) };
   const [action] = planConfig(observed, desired, "leads");
-  if (action) await machine.actController(action, signal);
+  if (action) await driver.actController(action, signal);
   return action !== undefined;
 }
 
@@ -72,10 +76,10 @@ async function settle(desired: SlurmConfig): Promise<void> {
   while (await round(desired)) signal.throwIfAborted();
 }
 
-async function losing(what: "reconfigure" | "signal", act: () => Promise<unknown>): Promise<void> {
-  await writeFile(LOST, what);
+async function dropping(what: "reconfigure" | "signal", act: () => Promise<unknown>): Promise<void> {
+  await writeFile(DROP_FILE, what);
   await act().catch(() => undefined);
-  await rm(LOST);
+  await rm(DROP_FILE);
 }
 
 async function killWait(): Promise<string | undefined> {
@@ -91,19 +95,19 @@ await settle(first);
 await startSlurmctld();
 await settle(first);
 // slurmctld loads it late, after the request has timed out.
-await losing("reconfigure", () => round(second));
+await dropping("reconfigure", () => round(second));
 await scontrol(["reconfigure"], signal);
 const late = await killWait();
-await losing("reconfigure", () => round(first));
+await dropping("reconfigure", () => round(first));
 await settle(first);
 const afterwards = await killWait();
 
 await appendFile(`${SLURM_PATHS.state}/completions`, "x".repeat(200_000));
-await losing("signal", () => keepCompletions(signal));
+await dropping("signal", () => keepCompletions(signal));
 const aside = await readdir(SLURM_PATHS.state);
 await keepCompletions(signal);
-const isThere = async () => (await readdir(SLURM_PATHS.state)).includes("completions");
-const isNew = await waitFor(isThere, { what: "a new file", timeoutMs: 5000, signal }).catch(() => false);
+const exists = async () => (await readdir(SLURM_PATHS.state)).includes("completions");
+const isNew = await waitFor(exists, { what: "a new file", timeoutMs: 5000, signal }).catch(() => false);
 console.log(
   JSON.stringify({ late, afterwards, aside: aside.filter((name) => name.startsWith("completions")), isNew }),
 );

@@ -158,16 +158,16 @@ export class Machine implements SlurmMachine {
 export class Agent implements AsyncDisposable {
   readonly state: ReplicatedState;
   readonly role: SlurmRole;
-  readonly #ending = new AbortController();
+  readonly #stopping = new AbortController();
   readonly #loop: Promise<unknown>;
 
-  constructor(machine: Machine, options: MachineOptions) {
+  constructor(driver: Machine, options: MachineOptions) {
     const { name, address, port, credentials, meshAddressOf, kubeOf } = options;
-    const { directory, store } = machine;
+    const { directory, store } = driver;
     const owner = async () => ({ uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 });
     const shared = { logger: silentLogger, clock: systemClock };
-    const surroundings = { ...shared, credentials: () => credentials, meshAddressOf };
-    this.state = new ReplicatedState({ ...surroundings, directory, store, port, owner, holdMs: HOLD_MS });
+    const context = { ...shared, credentials: () => credentials, meshAddressOf };
+    this.state = new ReplicatedState({ ...context, directory, store, port, owner, holdMs: HOLD_MS });
     const self = async () => ({ name, address });
     const node = {
       self,
@@ -176,15 +176,15 @@ export class Agent implements AsyncDisposable {
       readinessChanged: NEVER,
       timeoutScale: 1,
     };
-    this.role = new SlurmRole({ ...shared, ...node, kube: kubeOf(name), machine, state: this.state });
+    this.role = new SlurmRole({ ...shared, ...node, kube: kubeOf(name), machine: driver, state: this.state });
     const loops = this.role
       .loops()
-      .map((loop) => repeat({ ...loop, ...shared, rng: systemRng }, this.#ending.signal));
+      .map((loop) => repeat({ ...loop, ...shared, rng: systemRng }, this.#stopping.signal));
     this.#loop = Promise.all(loops);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ending.abort();
+    this.#stopping.abort();
     await this.#loop;
     await this.state[Symbol.asyncDispose]();
   }

@@ -18,12 +18,12 @@ export async function runOnDebian(program: string): Promise<unknown> {
     console.log("      skipped: needs root, and a tree of tools/root-tree/build.sh");
     return undefined;
   }
-  const folder = await mkdtemp(join(tmpdir(), "on-debian-"));
+  const directory = await mkdtemp(join(tmpdir(), "on-debian-"));
   try {
     const env = { REPOSITORY, NODE: process.execPath, PROGRAM: join(import.meta.dirname, program) };
-    await execa(join(import.meta.dirname, "on-debian.sh"), [tree, folder], { env, killSignal: "SIGKILL" });
-    return JSON.parse(await readFile(join(folder, "seen/printed"), "utf8"));
+    await execa(join(import.meta.dirname, "on-debian.sh"), [tree, directory], { env, killSignal: "SIGKILL" });
+    return JSON.parse(await readFile(join(directory, "seen/printed"), "utf8"));
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }

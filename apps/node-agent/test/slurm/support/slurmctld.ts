@@ -12,18 +12,18 @@ export class Slurmctld {
     this.directory = directory;
     const path = join(directory, "job_state");
     const jobs = existsSync(path) ? (JSON.parse(readFileSync(path, "utf8")) as number[]) : [];
-    this.jobs = jobs.filter((job) => existsSync(join(this.#folder(job), "script")));
+    this.jobs = jobs.filter((job) => existsSync(join(this.#jobDirectory(job), "script")));
   }
 
   submit(job: number): void {
-    mkdirSync(this.#folder(job), { recursive: true });
-    writeFileSync(join(this.#folder(job), "script"), `#!/bin/sh\n# job ${job}\n`);
+    mkdirSync(this.#jobDirectory(job), { recursive: true });
+    writeFileSync(join(this.#jobDirectory(job), "script"), `#!/bin/sh\n# job ${job}\n`);
     this.jobs.push(job);
     save(this.directory, "job_state", JSON.stringify(this.jobs));
     save(this.directory, "node_state", `nodes at ${job}`);
   }
 
-  #folder(job: number): string {
+  #jobDirectory(job: number): string {
     return join(this.directory, `hash.${job % 10}`, `job.${job}`);
   }
 }

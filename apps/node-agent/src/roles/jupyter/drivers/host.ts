@@ -29,7 +29,7 @@ export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY): JupyterHost {
     actUnit: (verb, unit, signal) => systemUnits.command(verb, unit, { signal, timeoutMs: UNIT_TIMEOUT_MS }),
     processTitle,
     listeningPorts,
-    answers,
+    answers: canConnect,
     read: (name) => readText(join(directory, name)),
     write: async (name, content) => {
       await mkdir(directory, { recursive: true, mode: 0o700 });
@@ -44,16 +44,16 @@ async function listeningPorts(): Promise<readonly number[]> {
   return [...tables.join("\n").matchAll(LISTENER)].map(([, port = ""]) => Number.parseInt(port, 16));
 }
 
-function answers(host: string, port: number, timeout: number): Promise<boolean> {
+function canConnect(host: string, port: number, timeout: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout });
-    const end = (hasAnswered: boolean): void => {
+    const finish = (isConnected: boolean): void => {
       socket.destroy();
-      resolve(hasAnswered);
+      resolve(isConnected);
     };
-    socket.on("connect", () => end(true));
-    socket.on("timeout", () => end(false));
-    socket.on("error", () => end(false));
+    socket.on("connect", () => finish(true));
+    socket.on("timeout", () => finish(false));
+    socket.on("error", () => finish(false));
   });
 }
 

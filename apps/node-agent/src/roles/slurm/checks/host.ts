@@ -101,7 +101,9 @@ export class CheckedHost {
       );
   }
 
-  /** A device that no longer responds reads as all ones. The IDs alone do not tell: they are all ones in a virtual function too. */
+  /**
+   * A device that no longer responds reads as all ones. The IDs alone do not show that: a virtual function's are all ones too.
+   */
   async #isOffBus(address: string): Promise<boolean> {
     await using config = await open(join(this.#root, "sys/bus/pci/devices", address, "config"));
     const { buffer } = await config.read(Buffer.alloc(12), 0, 12, 0);

@@ -70,7 +70,7 @@ export class NodeChecks {
     ];
   }
 
-  /** Empty on a healthy node that uses the mesh: an older CRD refuses these fields. */
+  /** Empty on a healthy node that uses the mesh: an older CRD rejects these fields. */
   status(): Pick<SlurmNodeStatus, "healthProblem" | "lanAddresses"> {
     const [healthProblem] = this.#problems;
     const lanAddresses = this.#lans.map(({ address, subnet }) => ({ address, subnet }));

@@ -19,7 +19,7 @@ import { scontrol, slurmctldStatus } from "./programs.ts";
 
 /** Runs an isolated slurmctld. The script documents its exit codes. */
 const TRIAL_PROGRAM = "/usr/lib/cluster-os/libexec/try-slurmctld";
-const REFUSED = 3;
+const REJECTED = 3;
 const TRIAL_MS = 30_000;
 /** slurmctld loads its configuration within a second, unless the node is busy. */
 export const RECONFIGURE_MS = 15_000;
@@ -49,19 +49,19 @@ export async function observeConfiguration(): Promise<ConfigObserved & { readonl
 export async function applyConfig(config: ConfigFiles, signal: AbortSignal): Promise<string | undefined> {
   const { hash, files } = config;
   const record = await readRecord();
-  const refuse = async (message: string): Promise<string> => {
+  const reject = async (message: string): Promise<string> => {
     await writeRecord({ ...record, refused: { hash, message } });
     return message;
   };
-  const words = await refusalIn(files, signal);
-  if (words !== undefined) return refuse(words);
+  const rejection = await validateConfig(files, signal);
+  if (rejection !== undefined) return reject(rejection);
   await prepareForDatabase(files, signal);
   const before = record.ran ?? (await readConfig());
   const outcome = await putInPlace(config, signal);
   if (outcome === "ended") {
     await install(before.files);
     await writeHash(SLURM_PATHS.controller, before.hash);
-    return refuse(
+    return reject(
       "slurmctld exited while loading the configuration, although it passed validation; see /var/log/slurm/slurmctld.log",
     );
   }
@@ -80,7 +80,7 @@ export async function putInPlace(
   const pid = (await slurmctldStatus(signal))?.pid ?? 0;
   if (pid !== 0) await writeHash(SLURM_PATHS.controller, UNKNOWN);
   await install(files);
-  const outcome = pid === 0 ? "down" : (await isTakenOver(pid, signal)) ? "taken" : "ended";
+  const outcome = pid === 0 ? "down" : (await reloadSlurmctld(pid, signal)) ? "taken" : "ended";
   await writeHash(SLURM_PATHS.controller, hash);
   return outcome;
 }
@@ -101,29 +101,29 @@ async function readConfig(): Promise<ConfigFiles> {
 async function install(files: ConfigFiles["files"]): Promise<void> {
   const environment = daemonEnvironment(signerOf(files));
   await writeFileIfChanged(SLURM_PATHS.controllerEnvironment, environment, { mode: 0o644 });
-  await forgetOtherName(files);
+  await removeOtherClusterName(files);
   await seedAccountingState(files);
   await writeTexts(SLURM_PATHS.controller, files);
 }
 
 /** slurmctld stores "name|number" of its cluster, and exits if the name differs, as it can after the SlurmCluster was recreated. */
-async function forgetOtherName(files: ConfigFiles["files"]): Promise<void> {
-  const [noted] = (await readFileIfExists(SLURM_PATHS.clusterName))?.toString("utf8").split("|") ?? [];
-  const isSame = files["slurm.conf"]?.split("\n").includes(`ClusterName=${noted}`);
-  if (noted !== undefined && !isSame) await rm(SLURM_PATHS.clusterName, { force: true });
+async function removeOtherClusterName(files: ConfigFiles["files"]): Promise<void> {
+  const [stored] = (await readFileIfExists(SLURM_PATHS.clusterName))?.toString("utf8").split("|") ?? [];
+  const isSame = files["slurm.conf"]?.split("\n").includes(`ClusterName=${stored}`);
+  if (stored !== undefined && !isSame) await rm(SLURM_PATHS.clusterName, { force: true });
 }
 
 /** Returns slurmctld's message if it rejects these files. If it also fails with the default configuration, the fault is in the node. */
-async function refusalIn(files: ConfigFiles["files"], signal: AbortSignal): Promise<string | undefined> {
-  const words = await tryConfig(files, signal);
-  if (words === undefined) return undefined;
+async function validateConfig(files: ConfigFiles["files"], signal: AbortSignal): Promise<string | undefined> {
+  const rejection = await tryConfig(files, signal);
+  if (rejection === undefined) return undefined;
   const plain = renderConfig("default", { auth: signerOf(files) }, []);
-  const trouble = await tryConfig(plain.files, signal);
-  if (trouble !== undefined)
+  const failure = await tryConfig(plain.files, signal);
+  if (failure !== undefined)
     throw new Error(
-      `cannot validate configurations on this node, because slurmctld fails even with the default one: ${trouble}`,
+      `cannot validate configurations on this node, because slurmctld fails even with the default one: ${failure}`,
     );
-  return words;
+  return rejection;
 }
 
 async function tryConfig(files: ConfigFiles["files"], signal: AbortSignal): Promise<string | undefined> {
@@ -136,12 +136,12 @@ async function tryConfig(files: ConfigFiles["files"], signal: AbortSignal): Prom
     },
   );
   if (exitCode === 0) return undefined;
-  if (exitCode === REFUSED) return refusalOf(stderr);
+  if (exitCode === REJECTED) return refusalOf(stderr);
   throw new Error(`cannot validate the configuration, will retry: ${stderr.slice(-1024)}`);
 }
 
 /** Reloads slurmctld. Returns false if it exited because of the installed files, and throws if the result is not known yet. */
-async function isTakenOver(pid: number, signal: AbortSignal): Promise<boolean> {
+async function reloadSlurmctld(pid: number, signal: AbortSignal): Promise<boolean> {
   const { failed, stderr } = await scontrol(["reconfigure"], signal, RECONFIGURE_MS);
   const seen = await waitFor(
     async () => {
@@ -151,9 +151,9 @@ async function isTakenOver(pid: number, signal: AbortSignal): Promise<boolean> {
     },
     { what: "slurmctld to load its new configuration", timeoutMs: RECONFIGURE_MS, everyMs: 200, signal },
   );
-  const verdict = judgeReload(pid, !failed, seen.now);
-  if (verdict === undefined) throw new Error(`slurmctld did not confirm its new configuration: ${stderr}`);
-  return verdict === "taken";
+  const result = judgeReload(pid, !failed, seen.now);
+  if (result === undefined) throw new Error(`slurmctld did not confirm its new configuration: ${stderr}`);
+  return result === "taken";
 }
 
 async function readRecord(): Promise<ConfigRecord> {

@@ -119,32 +119,32 @@ export async function manage(
   signal: AbortSignal,
 ): Promise<ManageResult> {
   const env = { ...CONTROLLER_ENVIRONMENT, ...QUEUE_QUESTION.env };
-  const ask = (program: string, args: readonly string[]): Promise<string> =>
+  const query = (program: string, args: readonly string[]): Promise<string> =>
     runProgram(program, args, { signal, timeoutMs: TIMEOUT_MS, env });
-  const showNodes = async () => parseNodes(await ask("scontrol", ["show", "nodes", "--json"]));
+  const showNodes = async () => parseNodes(await query("scontrol", ["show", "nodes", "--json"]));
   let nodes = await showNodes();
-  const queue = parseJobs(await ask("squeue", QUEUE_QUESTION.args));
-  const kept = await registered.keep(desired.config, nodes, signal);
-  if (kept.isChanged) nodes = await showNodes();
-  const drains = drainsOf(desired.drains, kept.drains);
+  const queue = parseJobs(await query("squeue", QUEUE_QUESTION.args));
+  const registrations = await registered.keep(desired.config, nodes, signal);
+  if (registrations.isChanged) nodes = await showNodes();
+  const drains = drainsOf(desired.drains, registrations.drains);
   const slurmConf = desired.config.files["slurm.conf"] ?? "";
   const actions = recovery.plan({ desired: drains, nodes, queue, slurmConf, now: systemClock.now() });
   for (const action of actions) {
-    // SLURM refuses some, such as resuming a node with an invalid registration. That must not hold up the others.
+    // SLURM rejects some, such as resuming a node with an invalid registration. That must not block the others.
     const { failed, stderr } = await scontrol(argumentsOf(action), signal);
     if (failed) logger.warn("cannot update a SLURM node or job", { ...action, error: stderr });
     else logger.info("updated a SLURM node or job", { ...action });
   }
   if (actions.length > 0) nodes = await showNodes();
   const { counts, running } = queue;
-  const wereSaved = await haveNodesSaved(nodes, signal);
-  await haveStartsSaved(running, ask, signal);
+  const wereSaved = await ensureNodesSaved(nodes, signal);
+  await ensureStartsSaved(running, query, signal);
   // The next call retries it, and the result does not depend on it.
   await keepCompletions(signal).catch((error: unknown) => {
     signal.throwIfAborted();
     logger.warn("cannot trim the job completion log", { error: describeError(error) });
   });
-  const usage = await observeJobUsage(() => ask("squeue", JOB_IDS_ARGUMENTS)).catch((error: unknown) => {
+  const usage = await observeJobUsage(() => query("squeue", JOB_IDS_ARGUMENTS)).catch((error: unknown) => {
     signal.throwIfAborted();
     logger.warn("cannot find out which environments the jobs use", { error: describeError(error) });
     return undefined;
@@ -155,7 +155,7 @@ export async function manage(
   const areNodesIdle =
     nodes.every(isIdle) && Object.keys(desired.config.nodes).every((name) => registeredNames.has(name));
   return {
-    isIdle: !hasJobs && areNodesIdle && wereSaved && kept.isSettled && actions.length === 0,
+    isIdle: !hasJobs && areNodesIdle && wereSaved && registrations.isSettled && actions.length === 0,
     jobs: counts,
     ...usage,
     nodes: summarise(nodes),
@@ -170,7 +170,7 @@ export async function manage(
 const recovery = new DrainRecovery();
 const jobUsage = new JobUsageReader(SLURM_PATHS.state);
 
-/** Empty until the cluster has had an environment: an older CRD would refuse SLURM's whole status because of these fields. */
+/** Empty until the cluster has had an environment: an older CRD would reject SLURM's whole status because of these fields. */
 async function observeJobUsage(listJobs: () => Promise<string>): Promise<JobUsage> {
   const desired = await new EnvironmentFiles().readDesired();
   if (!desired) return {};
@@ -187,7 +187,7 @@ function drainsOf(
 }
 
 /** An update that changes nothing makes slurmctld save all its nodes. Returns whether they were saved already. */
-async function haveNodesSaved(nodes: readonly NodeView[], signal: AbortSignal): Promise<boolean> {
+async function ensureNodesSaved(nodes: readonly NodeView[], signal: AbortSignal): Promise<boolean> {
   const saved = await readFile(join(SLURM_PATHS.state, "node_state")).catch(() => undefined);
   const node = unsavedNode(nodes, saved);
   if (node) await scontrol(["update", `NodeName=${node.name}`, `Comment=${node.comment}`], signal);
@@ -195,15 +195,17 @@ async function haveNodesSaved(nodes: readonly NodeView[], signal: AbortSignal): 
 }
 
 /** An update that changes nothing makes slurmctld save all its jobs. If the job has finished meanwhile, that has caused a save. */
-async function haveStartsSaved(
+async function ensureStartsSaved(
   running: readonly RunningJob[],
-  ask: (program: string, args: readonly string[]) => Promise<string>,
+  query: (program: string, args: readonly string[]) => Promise<string>,
   signal: AbortSignal,
 ): Promise<void> {
   const saved = await stat(join(SLURM_PATHS.state, "job_state")).catch(() => undefined);
   const job = saved && unsavedStart(running, saved.mtimeMs, systemClock.wallTime());
   if (!job) return;
-  const name = await ask("squeue", ["--noheader", "--format=%j", `--jobs=${job.id}`]).catch(() => undefined);
+  const name = await query("squeue", ["--noheader", "--format=%j", `--jobs=${job.id}`]).catch(
+    () => undefined,
+  );
   if (name === undefined) return;
   await scontrol(["update", `JobId=${job.id}`, `JobName=${name}`], signal);
 }

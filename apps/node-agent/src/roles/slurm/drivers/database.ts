@@ -24,7 +24,7 @@ const MANAGED_ENVIRONMENT = "/var/lib/slurm/database/managed.env";
 export const READY_FILE = "/run/slurmdbd/ready";
 
 /** The timeout for sacctmgr, which waits for slurmdbd and its database. */
-const ANSWER_MS = 10_000;
+const SACCTMGR_TIMEOUT_MS = 10_000;
 
 export async function observeDatabase(): Promise<Omit<DatabaseObserved, "unit">> {
   const conf = await readSecret(SLURM_PATHS.database, "slurm", 0o600);
@@ -80,7 +80,7 @@ export async function prepareForDatabase(files: ConfigFiles["files"], signal: Ab
   await writeTexts(SLURM_PATHS.candidate, files);
   const { failed, stderr } = await attempt("sacctmgr", ["--noheader", "--parsable2", "show", "cluster"], {
     signal,
-    timeoutMs: ANSWER_MS,
+    timeoutMs: SACCTMGR_TIMEOUT_MS,
     env: { SLURM_CONF: join(SLURM_PATHS.candidate, "slurm.conf"), ...signerEnvironment(signerOf(files)) },
   });
   if (failed)

@@ -85,44 +85,45 @@ export async function readSecret(path: string, user: string, mode = 0o400): Prom
 }
 
 /** Reads the files of a directory by name, except hidden ones. */
-export async function readTexts(folder: string): Promise<Readonly<Record<string, string>>> {
-  const names = (await readdir(folder).catch((): string[] => []))
+export async function readTexts(directory: string): Promise<Readonly<Record<string, string>>> {
+  const names = (await readdir(directory).catch((): string[] => []))
     .filter((name) => !name.startsWith("."))
     .sort();
   const texts = await Promise.all(
-    names.map(async (name) => [name, await readFileIfExists(join(folder, name))] as const),
+    names.map(async (name) => [name, await readFileIfExists(join(directory, name))] as const),
   );
   return Object.fromEntries(texts.flatMap(([name, text]) => (text ? [[name, text.toString("utf8")]] : [])));
 }
 
 /** Writes these files to a directory, and removes the others. */
-export async function writeTexts(folder: string, texts: Readonly<Record<string, string>>): Promise<void> {
+export async function writeTexts(directory: string, texts: Readonly<Record<string, string>>): Promise<void> {
   for (const name of Object.keys(texts))
     if (!/^[a-z][a-z0-9_.-]*$/.test(name))
       throw new Error(`${JSON.stringify(name)} is not a valid name for a SLURM config file`);
   for (const [name, text] of Object.entries(texts))
-    await writeFileIfChanged(join(folder, name), text, { mode: 0o644 });
-  for (const name of Object.keys(await readTexts(folder))) if (!(name in texts)) await rm(join(folder, name));
+    await writeFileIfChanged(join(directory, name), text, { mode: 0o644 });
+  for (const name of Object.keys(await readTexts(directory)))
+    if (!(name in texts)) await rm(join(directory, name));
 }
 
 const HASH = ".hash";
 
 /** The hash of the configuration in a directory, as {@link writeHash} wrote it. */
-export async function readHash(folder: string): Promise<string | undefined> {
-  return (await readFileIfExists(join(folder, HASH)))?.toString("utf8").trim();
+export async function readHash(directory: string): Promise<string | undefined> {
+  return (await readFileIfExists(join(directory, HASH)))?.toString("utf8").trim();
 }
 
-export async function writeHash(folder: string, hash: string): Promise<void> {
-  await writeFileAtomic(join(folder, HASH), `${hash}\n`, { mode: 0o644 });
+export async function writeHash(directory: string, hash: string): Promise<void> {
+  await writeFileAtomic(join(directory, HASH), `${hash}\n`, { mode: 0o644 });
 }
 
 const TOKEN_KEY = ".token-key";
 
 /** The digest of the token key that slurmctld has loaded, as {@link writeTokenKeyDigest} wrote it. */
-export async function readTokenKeyDigest(folder: string): Promise<string | undefined> {
-  return (await readFileIfExists(join(folder, TOKEN_KEY)))?.toString("utf8").trim();
+export async function readTokenKeyDigest(directory: string): Promise<string | undefined> {
+  return (await readFileIfExists(join(directory, TOKEN_KEY)))?.toString("utf8").trim();
 }
 
-export async function writeTokenKeyDigest(folder: string, digest: string): Promise<void> {
-  await writeFileAtomic(join(folder, TOKEN_KEY), `${digest}\n`, { mode: 0o600 });
+export async function writeTokenKeyDigest(directory: string, digest: string): Promise<void> {
+  await writeFileAtomic(join(directory, TOKEN_KEY), `${digest}\n`, { mode: 0o600 });
 }

@@ -19,9 +19,9 @@ function loadsByName(script: string, name: string): boolean {
 }
 
 /**
- * Finds the versions of software environments that unfinished jobs name. Age alone does not tell: a new job inherits an
- * old version from the shell or job that submitted it, or loads NAME/ID. A script that loads NAME counts only
- * while that environment is being deleted, because no other default follows.
+ * Finds the versions of software environments that unfinished jobs name. Age alone does not show that: a new job inherits an old
+ * version from the shell or job that submitted it, or loads NAME/ID. A script that loads NAME counts only while that environment
+ * is being deleted, because no other default follows.
  */
 export class JobUsageReader {
   readonly #stateDirectory: string;

@@ -14,11 +14,11 @@ const RELOAD_MS = 3000;
 const MS_PER_TICK = 10;
 
 export async function observeJwks(): Promise<JwksSeen> {
-  const [text, atWork] = await Promise.all([
+  const [text, loaded] = await Promise.all([
     readSecret(SLURM_PATHS.jwks, "slurm"),
     readFileIfExists(SLURM_PATHS.jwksAtWork),
   ]);
-  const [signing, ...others] = atWork?.toString("utf8").trim().split("\n") ?? [];
+  const [signing, ...others] = loaded?.toString("utf8").trim().split("\n") ?? [];
   return { text: text?.toString("utf8"), atWork: signing === undefined ? undefined : { signing, others } };
 }
 
@@ -32,10 +32,10 @@ export async function loadJwks({ signing = "", others }: KeysAtWork, signal: Abo
   try {
     await haveSecretsRead("the auth/slurm keys", signal);
   } finally {
-    // A slurmctld that has newer keys already may refuse scontrol until sackd, which signs for that, has them too.
-    await haveRead("sackd.service", signal);
+    // A slurmctld that has newer keys already may reject scontrol until sackd, which signs for that, has them too.
+    await ensureKeysLoaded("sackd.service", signal);
   }
-  await haveRead("slurmd.service", signal);
+  await ensureKeysLoaded("slurmd.service", signal);
   await writeFileAtomic(SLURM_PATHS.jwksAtWork, `${[signing, ...others].join("\n")}\n`, { mode: 0o600 });
 }
 
@@ -43,22 +43,25 @@ export async function loadJwks({ signing = "", others }: KeysAtWork, signal: Abo
  * Both daemons reload by starting a new process, so only one that started after the keys were written is known to have them. Jobs
  * keep running.
  */
-async function haveRead(unit: "sackd.service" | "slurmd.service", signal: AbortSignal): Promise<void> {
+async function ensureKeysLoaded(
+  unit: "sackd.service" | "slurmd.service",
+  signal: AbortSignal,
+): Promise<void> {
   const { ctimeMs } = await stat(SLURM_PATHS.jwks);
-  const hasRead = async (): Promise<boolean> => {
+  const hasLoaded = async (): Promise<boolean> => {
     const pid = Number((await systemUnits.properties(unit, ["MainPID"], signal)).MainPID);
-    return pid === 0 || ((await beganAt(pid)) ?? 0) > ctimeMs;
+    return pid === 0 || ((await startTimeOf(pid)) ?? 0) > ctimeMs;
   };
-  if (await hasRead()) return;
+  if (await hasLoaded()) return;
   const state = await systemUnits.state(unit, signal);
   // A daemon that is still starting with the old keys cannot be reloaded.
   await systemUnits.command(state === "active" ? "reload" : "restart", unit, { signal, wait: false });
   const what = `${unit} to load the new auth/slurm keys (will retry; see journalctl --unit=${unit})`;
-  await waitFor(hasRead, { what, timeoutMs: RELOAD_MS, everyMs: 100, signal });
+  await waitFor(hasLoaded, { what, timeoutMs: RELOAD_MS, everyMs: 100, signal });
 }
 
 /** The start time of a process in Unix milliseconds, at most two ticks early; undefined if it has exited. */
-async function beganAt(pid: number): Promise<number | undefined> {
+async function startTimeOf(pid: number): Promise<number | undefined> {
   const text = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
   // The process name may contain any character, so only the fields after it are parsed.
   const ticks = text

@@ -9,10 +9,10 @@ const redirect = new Nftables({ table: { family: "ip", name: "cluster_os_slurm" 
 
 /** The last ruleset that was written, and nft's listing of it. A different spelling in the listing must not cause a write. */
 let written: { readonly ruleset: Ruleset; readonly listed: Ruleset | undefined } | undefined;
-/** A listing starts nft, so it is kept until {@link forgetRedirect} or a write. */
+/** A listing starts nft, so it is kept until {@link invalidateRedirect} or a write. */
 const listings = new Remembered<Ruleset | undefined>(Infinity, systemClock);
 
-/** Makes the next observation notice a table that another program has flushed. */
+/** Makes the next observation notice a table that another process has flushed. */
 export function forgetRedirect(): void {
   listings.forget();
 }

@@ -16,7 +16,7 @@ export class RegisteredNodes {
   readonly #logger: Logger;
   readonly #pace = new RegistrationPace();
   /** slurmctld assigns nodes to partitions only when it loads its configuration. */
-  #isReadDue = false;
+  #isReloadDue = false;
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -37,18 +37,19 @@ export class RegisteredNodes {
     // A node that registered before slurmctld has the matching gres.conf would be rejected again.
     if (actions.length > 0 && (await isPending(hash))) return { drains, isChanged: false, isSettled: false };
     for (const action of actions) {
-      if (!(await this.#tell(argumentsOf(action), signal))) continue;
+      if (!(await this.#runScontrol(argumentsOf(action), signal))) continue;
       this.#logger.info("updating a node's registration in SLURM", { ...action });
       this.#pace.done(action.node, desired, now);
-      if (action.kind === "set-features") this.#isReadDue = true;
+      if (action.kind === "set-features") this.#isReloadDue = true;
     }
-    if (this.#isReadDue) this.#isReadDue = !(await this.#tell(["reconfigure"], signal, RECONFIGURE_MS));
+    if (this.#isReloadDue)
+      this.#isReloadDue = !(await this.#runScontrol(["reconfigure"], signal, RECONFIGURE_MS));
     // The pace may hold back a change, which a later call then makes.
-    const isSettled = !this.#isReadDue && planRegistered(desired, nodes).actions.length === 0;
+    const isSettled = !this.#isReloadDue && planRegistered(desired, nodes).actions.length === 0;
     return { drains, isChanged: actions.length > 0, isSettled };
   }
 
-  async #tell(args: readonly string[], signal: AbortSignal, timeoutMs?: number): Promise<boolean> {
+  async #runScontrol(args: readonly string[], signal: AbortSignal, timeoutMs?: number): Promise<boolean> {
     const { failed, stderr } = await scontrol(args, signal, timeoutMs);
     if (failed)
       this.#logger.warn("cannot update the node registrations in slurmctld", { args, error: stderr });

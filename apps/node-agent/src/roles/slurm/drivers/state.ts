@@ -50,9 +50,9 @@ export interface SlurmStateOptions extends StateSurroundings {
 }
 
 /** The local replica of slurmctld's state, at the package's paths. */
-export function openSlurmState(surroundings: StateSurroundings): SlurmState {
+export function openSlurmState(context: StateSurroundings): SlurmState {
   return new ReplicatedState({
-    ...surroundings,
+    ...context,
     directory: SLURM_PATHS.state,
     store: SLURM_PATHS.replica,
     port: SLURM_STATE_PORT,
@@ -64,7 +64,7 @@ export function openSlurmState(surroundings: StateSurroundings): SlurmState {
 /** A replica that communicates with other node-agents over TLS. It is opened only when it is needed. */
 export class ReplicatedState implements SlurmState {
   readonly #options: SlurmStateOptions;
-  readonly #ending = new AbortController();
+  readonly #stopping = new AbortController();
   readonly #opened = new AsyncDisposableStack();
   #replica: Replica | undefined;
   #desiredReplicas: readonly string[] = [];
@@ -110,7 +110,7 @@ export class ReplicatedState implements SlurmState {
     const replica = this.#replica;
     invariant(replica, "cannot lead replication: the local replica is not open");
     // Another node leads, or this process is stopping. Neither is a fault of this node.
-    replica.lead(nomination, this.#ending.signal).catch((error: unknown) => {
+    replica.lead(nomination, this.#stopping.signal).catch((error: unknown) => {
       this.#options.logger.info("stopped leading replication of the SLURM state", {
         error: describeError(error),
       });
@@ -131,7 +131,7 @@ export class ReplicatedState implements SlurmState {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ending.abort(new Error("node-agent is shutting down"));
+    this.#stopping.abort(new Error("node-agent is shutting down"));
     await this.#opened.disposeAsync();
   }
 
