@@ -8,7 +8,7 @@ import { report } from "./report.ts";
 import { failUnexpectedSkips } from "./skips.ts";
 import { root } from "./workspace.ts";
 
-const K3S = "k3s itself was NOT run: set K3S_BINARY to its program";
+const K3S = "the real k3s binary was NOT run: set K3S_BINARY to its path";
 const VM = "emulated machines as a Kubernetes cluster form it";
 
 describe("skipped tests", () => {

@@ -11,7 +11,7 @@ interface AllowedSkip {
 /** The only tests that may be skipped in CI. Keep this list short. */
 const ALLOWED_SKIPS: readonly AllowedSkip[] = [
   {
-    title: /^k3s itself /,
+    title: /^the real k3s binary /,
     reason: "k3s is not in a package registry; set K3S_BINARY to run this test",
   },
   {
