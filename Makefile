@@ -19,14 +19,35 @@ endif
 .DEFAULT_GOAL := help
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
-.PHONY: help deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-environments bench-stick clean \
+.PHONY: help help-all deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-environments bench-stick clean \
 	go k3s-program test-k3s bench-addons bench-mpi test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
 	image usb check-config test-usb test-vm-all test-vm-jobs test-vm-storage release verify-prereqs install-prereqs packer-validate packer-build
 
-help: ## Show this list
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-24s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+# "make help" shows these. "make help-all" shows every target that has a description, under the heading above it.
+COMMON_TARGETS = usb image node cluster down test fmt lint clean help-all
+
+##@ Help
+
+help: ## Show the common targets
+	@for target in $(COMMON_TARGETS); do \
+	  awk -F ':.*## ' -v target=$$target '$$1 == target { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST); \
+	done
+
+help-all: ## Show every target, by group
+	@awk -F ':.*## ' '/^##@ / { printf "%s%s\n", groups++ ? "\n" : "", substr($$0, 5) } \
+	  /^[a-z0-9-]+:.*## / { printf "  make %-24s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+##@ Set up this host
 
 deps: debian-packages node_modules go ## Install missing dependencies: Debian packages and npm (as root), the workspace's tools, Go
+
+verify-prereqs: ## Check that this host can build and test Cluster-OS
+	@tools/prereqs/verify.sh
+
+install-prereqs: ## Install what verify-prereqs reports as missing (as root)
+	@tools/prereqs/install.sh
+
+##@ Build
 
 node: deps $(if $(filter k3s,$(KUBERNETES)),k3s-program) ## Build a node's Debian packages; KUBERNETES=k3s selects k3s, also for image, usb and cluster
 	@tools/deps/build.sh
@@ -49,11 +70,10 @@ packer-validate: ## Check the Packer templates
 packer-build: ## Build an image with Packer: TEMPLATE=debian, gpu or ubuntu
 	tools/packer/build.sh
 
-verify-prereqs: ## Check that this host can build and test Cluster-OS
-	@tools/prereqs/verify.sh
+clean: ## Remove build and test output (caches in ~/.cache/cluster-os stay)
+	rm -rf dist .nx */dist */*/dist
 
-install-prereqs: ## Install what verify-prereqs reports as missing (as root)
-	@tools/prereqs/install.sh
+##@ Run a lab
 
 # With feature packages and less than one core per machine, the default timeouts are too short.
 SLOW_NODES = $(shell [ "$(FEATURES)" = none ] || [ "$$(nproc)" -ge $(NODES) ] || echo "--config-line 'timeoutScale: 3'")
@@ -69,6 +89,14 @@ lab-mirror: node_modules ## Add the packages of FILES="<environment.yml files>" 
 
 down: node_modules ## Stop and delete that cluster
 	cluster-os down
+
+##@ Check and test
+
+fmt: node_modules ## Format everything
+	prettier --write .
+
+lint: node_modules ## Check lint rules, layering and types
+	node tools/run-tests/main.ts lint typecheck
 
 test: deps ## Run the checks for every change: format, lint, types, unit tests, simulation, one smoke cluster
 	node tools/run-tests/main.ts
@@ -98,6 +126,8 @@ test-chaos: NODES = 5
 test-chaos: node $(if $(SEED),,test-long) ## Run the long scenarios, then inject random faults for MINUTES on NODES machines; with SEED, only the faults
 	cd e2e && node --conditions=@cluster-os/source chaos/main.ts --seed $(or $(SEED),1) --minutes $(MINUTES) \
 	  --nodes $(NODES) --report ../dist/chaos.md
+
+##@ Test on virtual machines
 
 test-vm: deps ## Run the machine scenario on 3 virtual machines
 	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm/machines
@@ -133,11 +163,7 @@ vm-stop: node_modules ## Stop and delete the virtual machines
 vm-clean: vm-stop ## Also remove the virtual machines' root file systems and disks from the cache
 	tools/vm-image/clean.sh
 
-fmt: node_modules ## Format everything
-	prettier --write .
-
-lint: node_modules ## Check lint rules, layering and types
-	node tools/run-tests/main.ts lint typecheck
+##@ Measure
 
 bench: node ## Measure an idle node with every feature, beside the last release (as root)
 	node --conditions=@cluster-os/source bench/src/idle.ts
@@ -189,9 +215,6 @@ bench-environments: node ## Measure software environments: import time, time to 
 
 bench-stick: deps ## Build the stick, and measure an emulated PC from power-on to its first job (as root)
 	node --conditions=@cluster-os/source bench/src/stick.ts
-
-clean: ## Remove build and test output (caches in ~/.cache/cluster-os stay)
-	rm -rf dist .nx */dist */*/dist
 
 # Reports a mistake in CONFIG before the long builds start.
 check-config: node_modules
