@@ -14,9 +14,9 @@
 import { availableParallelism, loadavg } from "node:os";
 import { Lab } from "@cluster-os/lab";
 import { readArguments } from "@cluster-os/std/drivers";
-import { cyclePower, loseLeader, type Loss, type Subject } from "./control-plane/losses.ts";
-import { oursUp } from "./control-plane/ours.ts";
-import { plainUp } from "./control-plane/plain.ts";
+import { cyclePower, failLeader, type Recovery, type Subject } from "./control-plane/failures.ts";
+import { bootClusterOs } from "./control-plane/cluster-os.ts";
+import { bootKubeadm } from "./control-plane/kubeadm.ts";
 import { controlPlaneRows, type Measured } from "./control-plane/rows.ts";
 import { markdownTable } from "./markdown.ts";
 
@@ -44,8 +44,9 @@ type Up = (nodes: number) => Promise<{ readonly subject: Subject; readonly upS: 
 const measured: Measured[] = [];
 // Cluster-OS promotes a worker to replace a failed server. kubeadm would have no use for a fourth machine.
 if (values.only !== "kubeadm")
-  measured.push(await measure("Cluster-OS", (nodes) => oursUp(NAME, nodes, graceS), SERVERS + 1));
-if (values.only !== "ours") measured.push(await measure("kubeadm", (nodes) => plainUp(NAME, nodes), SERVERS));
+  measured.push(await measure("Cluster-OS", (nodes) => bootClusterOs(NAME, nodes, graceS), SERVERS + 1));
+if (values.only !== "ours")
+  measured.push(await measure("kubeadm", (nodes) => bootKubeadm(NAME, nodes), SERVERS));
 const load = loadavg()[0]?.toFixed(1) ?? "?";
 console.log(`Machines in the lab, ${availableParallelism()} cores, load ${load} at the end\n`);
 console.log(
@@ -60,7 +61,7 @@ async function measure(subject: string, up: Up, lossNodes: number): Promise<Meas
     ? await repeat(subject, "up", () => inLab(up, SERVERS, async (_, seconds) => seconds))
     : [];
   const losses = parts.includes("loss")
-    ? await inLab(up, lossNodes, (cluster) => repeat<Loss>(subject, "loss", () => loseLeader(cluster)))
+    ? await inLab(up, lossNodes, (cluster) => repeat<Recovery>(subject, "loss", () => failLeader(cluster)))
     : [];
   const cyclesMs = parts.includes("cycle")
     ? await inLab(up, CYCLED, (cluster) => repeat(subject, "cycle", () => cyclePower(cluster)))

@@ -11,13 +11,18 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { availableParallelism, loadavg, release, tmpdir } from "node:os";
 import { join } from "node:path";
-import { giveAddress, introduce, layCable, runAlone } from "@cluster-os/lab/cable";
+import {
+  assignAddress,
+  addStaticNeighbors,
+  createBridgedNamespaces,
+  runIsolated,
+} from "@cluster-os/lab/cable";
 import { readArguments } from "@cluster-os/std/drivers";
 import { serf } from "@cluster-os/tools/parts";
-import { addressOf, type Contender } from "./gossip/contender.ts";
-import { Group, namespaceOf, type Rest } from "./gossip/group.ts";
+import { addressOf, type GossipImplementation } from "./gossip/implementation.ts";
+import { Group, namespaceOf, type IdleUsage } from "./gossip/group.ts";
 import { buildMember, ours } from "./gossip/ours.ts";
-import { COST_HEADERS, costRows, TIME_HEADERS, timeRows, type Score } from "./gossip/rows.ts";
+import { COST_HEADERS, costRows, TIME_HEADERS, timeRows, type GossipResult } from "./gossip/rows.ts";
 import { Serf } from "./gossip/serf.ts";
 import { markdownTable } from "./markdown.ts";
 
@@ -34,7 +39,7 @@ const runs = Number(values.runs);
 
 if (values.serf === undefined) {
   const self = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  process.exitCode = await runAlone([...self, "--serf", await serf()]);
+  process.exitCode = await runIsolated([...self, "--serf", await serf()]);
 } else {
   await measure(values.sizes.split(",").map(Number), values.serf);
 }
@@ -44,7 +49,7 @@ async function measure(sizes: readonly number[], serfProgram: string): Promise<v
   try {
     const implementations = [ours(await buildMember(root)), new Serf(serfProgram)];
     await createNetwork(Math.max(...sizes));
-    const results: Score[] = [];
+    const results: GossipResult[] = [];
     for (const size of sizes) results.push(...(await compare(size, implementations, root)));
     const load = loadavg()[0]?.toFixed(1) ?? "?";
     console.log(
@@ -60,32 +65,34 @@ async function measure(sizes: readonly number[], serfProgram: string): Promise<v
 
 async function createNetwork(size: number): Promise<void> {
   const numbers = Array.from({ length: size }, (_, at) => at + 1);
-  await layCable(numbers.map(namespaceOf));
+  await createBridgedNamespaces(numbers.map(namespaceOf));
   // The benchmark sends serf's join commands from this address.
-  await giveAddress("10.0.255.254/16");
-  for (const number of numbers) await giveAddress(`${addressOf(number)}/16`, namespaceOf(number));
-  await introduce(numbers.map((number) => ({ name: namespaceOf(number), address: addressOf(number) })));
+  await assignAddress("10.0.255.254/16");
+  for (const number of numbers) await assignAddress(`${addressOf(number)}/16`, namespaceOf(number));
+  await addStaticNeighbors(
+    numbers.map((number) => ({ name: namespaceOf(number), address: addressOf(number) })),
+  );
 }
 
 /** Alternates between the implementations, so that the host's load affects both alike. */
 async function compare(
   size: number,
-  implementations: readonly Contender[],
+  implementations: readonly GossipImplementation[],
   root: string,
-): Promise<readonly Score[]> {
+): Promise<readonly GossipResult[]> {
   const times = implementations.map(() => ({ agreeMs: [] as number[], deathKnownMs: [] as number[] }));
-  const idleUsages: Rest[] = [];
+  const idleUsages: IdleUsage[] = [];
   for (let run = 1; run <= runs; run += 1) {
     for (const [at, implementation] of implementations.entries()) {
       await using group = await Group.start({
-        contender: implementation,
+        implementation,
         size,
         seed: size * 1_000 + run,
         root,
       });
       const agreeMs = await group.join();
       await group.settle();
-      if (run === 1) idleUsages[at] = await group.rest(Number(values.rest));
+      if (run === 1) idleUsages[at] = await group.measureIdle(Number(values.rest));
       // Never kill member 1, the seed.
       const deathKnownMs = await group.kill(2 + (run % (size - 1)));
       times[at]?.agreeMs.push(agreeMs);

@@ -12,10 +12,10 @@ import { availableParallelism } from "node:os";
 import { isMainThread, parentPort } from "node:worker_threads";
 import { readArguments } from "@cluster-os/std/drivers";
 import { markdownTable } from "./markdown.ts";
-import { MANNERS, WEATHERS } from "./membership/cells.ts";
-import { countFalseDeaths, type FalseDeaths } from "./membership/false-deaths.ts";
+import { VARIANTS, SCENARIOS } from "./membership/scenarios.ts";
+import { countFalsePositives, type FalsePositives } from "./membership/false-positives.ts";
 import { Pool } from "./membership/pool.ts";
-import { falseDeathRows, timeRows } from "./membership/rows.ts";
+import { falsePositiveRows, timeRows } from "./membership/rows.ts";
 import { measureTimes, type Times } from "./membership/times.ts";
 
 type Task =
@@ -33,11 +33,11 @@ const SEED = 1;
 if (isMainThread) await bench();
 else parentPort?.on("message", (task: Task) => parentPort?.postMessage(run(task)));
 
-function run(task: Task): FalseDeaths | Times {
+function run(task: Task): FalsePositives | Times {
   if (task.kind === "times") return measureTimes(task.seed, task.members);
-  const [scenario, variant] = [WEATHERS[task.scenario], MANNERS[task.variant]];
+  const [scenario, variant] = [SCENARIOS[task.scenario], VARIANTS[task.variant]];
   if (!scenario || !variant) throw new RangeError("there is no such cell");
-  return countFalseDeaths({ ...task, seed: SEED, weather: scenario, manner: variant });
+  return countFalsePositives({ ...task, seed: SEED, scenario, variant });
 }
 
 async function bench(): Promise<void> {
@@ -45,7 +45,7 @@ async function bench(): Promise<void> {
     options: {
       seconds: { type: "string", default: "1000000" },
       members: { type: "string", default: "32" },
-      rows: { type: "string", default: WEATHERS.map((_, at) => at + 1).join() },
+      rows: { type: "string", default: SCENARIOS.map((_, at) => at + 1).join() },
       runs: { type: "string", default: "10" },
       sizes: { type: "string", default: "20,50,100,300" },
       jobs: { type: "string", default: String(availableParallelism()) },
@@ -55,9 +55,9 @@ async function bench(): Promise<void> {
   const nodeSeconds = Number(values.seconds);
   const runs = Number(values.runs);
   const [rows, sizes] = [numbersIn(values.rows), numbersIn(values.sizes)];
-  const unknownRow = rows.find((row) => !WEATHERS[row - 1]);
+  const unknownRow = rows.find((row) => !SCENARIOS[row - 1]);
   if (unknownRow !== undefined)
-    throw new RangeError(`--rows: there is no row ${unknownRow}, only 1 to ${WEATHERS.length}`);
+    throw new RangeError(`--rows: there is no row ${unknownRow}, only 1 to ${SCENARIOS.length}`);
   const pool = new Pool(new URL(import.meta.url), Number(values.jobs));
   try {
     if (nodeSeconds > 0)
@@ -69,7 +69,7 @@ async function bench(): Promise<void> {
       );
     if (runs > 0) await reportTimes(pool, sizes, runs);
   } finally {
-    await pool.end();
+    await pool.close();
   }
 }
 
@@ -89,19 +89,19 @@ async function reportFalsePositives(
   const cells = await Promise.all(
     scenarios.map((scenario) =>
       Promise.all(
-        MANNERS.map((_, variant) =>
+        VARIANTS.map((_, variant) =>
           countCell(pool, { kind: "deaths", scenario, variant, members, nodeSeconds }),
         ),
       ),
     ),
   );
   console.log(`False positives in ${nodeSeconds} simulated node-seconds of ${members} members:\n`);
-  const headers = ["", ...MANNERS.map(({ name }) => name), "reduction from plain SWIM (times)"];
+  const headers = ["", ...VARIANTS.map(({ name }) => name), "reduction from plain SWIM (times)"];
   console.log(
     markdownTable(
       headers,
-      falseDeathRows(
-        scenarios.flatMap((scenario) => WEATHERS[scenario] ?? []),
+      falsePositiveRows(
+        scenarios.flatMap((scenario) => SCENARIOS[scenario] ?? []),
         cells,
       ),
     ),
@@ -109,10 +109,10 @@ async function reportFalsePositives(
 }
 
 /** Prints each cell as soon as it is computed, so that an interrupted run still yields results. */
-async function countCell(pool: Pool, task: Extract<Task, { kind: "deaths" }>): Promise<FalseDeaths> {
-  const counted = await pool.run<FalseDeaths>(task);
-  const { deaths, verdicts } = counted;
-  const names = `${WEATHERS[task.scenario]?.name}; ${MANNERS[task.variant]?.name}`;
+async function countCell(pool: Pool, task: Extract<Task, { kind: "deaths" }>): Promise<FalsePositives> {
+  const counted = await pool.run<FalsePositives>(task);
+  const { deaths, reports: verdicts } = counted;
+  const names = `${SCENARIOS[task.scenario]?.name}; ${VARIANTS[task.variant]?.name}`;
   console.error(`${names}: ${deaths} false positives (${verdicts} reports)`);
   return counted;
 }

@@ -14,11 +14,11 @@ import {
   chooseAddressPlan,
   meshAddress,
   podNetwork,
-  meshWish,
+  desiredMesh,
   planDevice,
   type DeviceChange,
   type MeshMember,
-  type MeshWish,
+  type DesiredMesh,
 } from "@cluster-os/mesh";
 import { UserspaceWireGuard } from "@cluster-os/mesh/drivers";
 import { seededRng, toBase64 } from "@cluster-os/std";
@@ -26,7 +26,7 @@ import { readArguments } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { wireguardGo } from "@cluster-os/tools/parts";
 import { markdownTable } from "./markdown.ts";
-import { Cable } from "./mesh/cable.ts";
+import { VethPair } from "./mesh/veth-pair.ts";
 
 const { values } = readArguments({ options: { peers: { type: "string", default: "1000" } } });
 const count = Number(values.peers);
@@ -38,11 +38,11 @@ const members = Array.from({ length: count + 1 }, (_, at): MeshMember => ({
   endpoint: `192.0.2.2:${10_000 + at}`,
 }));
 
-await using link = await Cable.lay();
+await using link = await VethPair.create();
 const name = `cmp${process.pid % 100_000}`;
 await link.start("a", [await wireguardGo(), name], `/var/run/wireguard/${name}.sock`);
 const device = new UserspaceWireGuard({ publicKeyOf: (key) => agreementKeyFromPrivate(key).publicKey });
-let previous: MeshWish | undefined;
+let previous: DesiredMesh | undefined;
 
 const present = members.slice(0, count);
 const moved = present.map((member, at) => (at === 0 ? { ...member, endpoint: "192.0.2.2:9" } : member));
@@ -100,7 +100,7 @@ async function pass(what: string, peers: readonly MeshMember[]): Promise<readonl
   const observed = await device.get(name);
   const read = performance.now();
   const keys = { privateKey: own.privateKey, publicKey: own.publicKey };
-  const desired = meshWish({
+  const desired = desiredMesh({
     addressPlan: chooseAddressPlan([]),
     selfIndex: 1,
     peers,

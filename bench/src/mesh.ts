@@ -12,34 +12,34 @@ import { join } from "node:path";
 import { kernelHasWireGuard } from "@cluster-os/node-wireguard";
 import { readArguments } from "@cluster-os/std/drivers";
 import { markdownTable } from "./markdown.ts";
-import { Cable } from "./mesh/cable.ts";
-import { CARRIERS, makeTunnel, type Carrier } from "./mesh/carriers.ts";
-import { playRole, ROLE } from "./mesh/roles.ts";
-import { carrierRows, rateOf, type Transfer } from "./mesh/rows.ts";
+import { VethPair } from "./mesh/veth-pair.ts";
+import { TRANSPORTS, createTunnel, type Transport } from "./mesh/transports.ts";
+import { runRole, ROLE } from "./mesh/roles.ts";
+import { transportRows, rateOf, type Transfer } from "./mesh/rows.ts";
 
 const { values, positionals } = readArguments({
   allowPositionals: true,
   options: { seconds: { type: "string", default: "5" }, rounds: { type: "string", default: "3" } },
 });
 
-if (positionals[0] === ROLE) await playRole(positionals.slice(1));
+if (positionals[0] === ROLE) await runRole(positionals.slice(1));
 else await measure();
 
 async function measure(): Promise<void> {
-  await using link = await Cable.lay();
+  await using link = await VethPair.create();
   const hasKernel = await kernelHasWireGuard();
   if (!hasKernel) console.error("this kernel has no WireGuard: only the others are measured");
-  const transports = CARRIERS.filter((one) => !("where" in one) || one.where !== "kernel" || hasKernel);
-  const addresses = new Map<Carrier, string>();
+  const transports = TRANSPORTS.filter((one) => !("where" in one) || one.where !== "kernel" || hasKernel);
+  const addresses = new Map<Transport, string>();
   for (const transport of transports)
-    addresses.set(transport, await makeTunnel(link, transport, await wireguardGo()));
+    addresses.set(transport, await createTunnel(link, transport, await wireguardGo()));
   const transfers: Transfer[] = [];
   for (let round = 1; round <= Number(values.rounds); round += 1) {
     for (const [transport, address] of addresses) {
       const roundTripUs = await link.roundTrip(address);
       const before = busyMs();
       const transfer = await link.transfer(address, Number(values.seconds));
-      transfers.push({ carrier: transport, ...transfer, busyMs: busyMs() - before, roundTripUs });
+      transfers.push({ transport, ...transfer, busyMs: busyMs() - before, roundTripUs });
       console.error(`round ${round}: ${transport.name} ${rateOf(transfer).toFixed(0)} Mbit/s`);
     }
   }
@@ -48,7 +48,7 @@ async function measure(): Promise<void> {
   console.log(
     markdownTable(
       ["transport", "median (Mbit/s)", "range (Mbit/s)", "of plain (%)", "CPU (s/GB)", "round trip (µs)"],
-      carrierRows(transfers),
+      transportRows(transfers),
     ),
   );
 }

@@ -23,9 +23,9 @@ import { markdownTable } from "./markdown.ts";
 import { CLUSTER_NODES, Fleet } from "./operator/fleet.ts";
 import { fakeFleet } from "./operator/fleet-objects.ts";
 import { OperatorProcess } from "./operator/operator-process.ts";
-import { deedsBetween, PHASE_HEADERS, phaseRow, writesOf, type Phase } from "./operator/phases.ts";
+import { activityBetween, PHASE_HEADERS, phaseRow, writesOf, type Phase } from "./operator/phases.ts";
 import { parseQuantity } from "./operator/quantity.ts";
-import { Sightings } from "./operator/sightings.ts";
+import { MatchTimes } from "./operator/match-times.ts";
 
 const USER = "bench";
 const LABEL = "bench";
@@ -69,7 +69,7 @@ await using clusterNodes = new Informer<ClusterNodeObject>({ ...watching, resour
 await using nodes = new Informer<Node>({ ...watching, resource: RESOURCES.node });
 for (const informer of [clusterNodes, nodes]) informer.start();
 await Promise.all([clusterNodes.synced(), nodes.synced()]);
-fleet.startHearts();
+fleet.startHeartbeats();
 
 const latencies: (readonly string[])[] = [];
 const phases: Phase[] = [];
@@ -89,25 +89,25 @@ try {
   await phase("all specs changed at once", () => changeSpecs("burst", Number.POSITIVE_INFINITY));
   await phase("all Leases expire", expire);
   await phase("all nodes return", async () => {
-    fleet.startHearts();
+    fleet.startHeartbeats();
     const readyAt = await waitForReady("True", "all nodes to be Ready again");
     recordLatency("first renewal until Ready", spans(fleet.firstRenewedAt, readyAt));
   });
   await phase("idle again", () => delay(restS * 1000));
   await report();
 } catch (error) {
-  progress(await operator.lastWords());
+  progress(await operator.logTail());
   throw error;
 } finally {
-  await fleet.stopHearts();
+  await fleet.stopHeartbeats();
 }
 
 /** Runs one phase. Samples the operator before it, and again once the operator has stopped writing. */
 async function phase(name: string, action: () => Promise<void>): Promise<void> {
   progress(name);
-  const before = await operator.look();
+  const before = await operator.snapshot();
   const after = await Promise.race([action().then(settled), operator.failed, interrupted]);
-  phases.push({ name, deeds: deedsBetween(before, after), after });
+  phases.push({ name, activity: activityBetween(before, after), after });
   process.stderr.write(
     `  ${phaseRow(phases.at(-1) as Phase)
       .slice(1)
@@ -117,30 +117,34 @@ async function phase(name: string, action: () => Promise<void>): Promise<void> {
 
 /** Waits until the operator has made no write for SETTLED_MS. Events are written last and sequentially, so it is then done. */
 async function settled() {
-  for (let before = await operator.look(); ;) {
+  for (let before = await operator.snapshot(); ;) {
     await delay(SETTLED_MS);
-    const after = await operator.look();
-    if (writesOf(deedsBetween(before, after)) === 0) return after;
+    const after = await operator.snapshot();
+    if (writesOf(activityBetween(before, after)) === 0) return after;
     before = after;
   }
 }
 
 async function changeSpecs(value: string, perSecond: number): Promise<void> {
-  using labelled = new Sightings(nodes.store, ({ metadata }) => metadata.labels?.[LABEL] === value);
-  using confirmed = new Sightings(clusterNodes.store, ({ metadata, spec, status }) => {
+  using labelled = new MatchTimes(nodes.store, ({ metadata }) => metadata.labels?.[LABEL] === value);
+  using confirmed = new MatchTimes(clusterNodes.store, ({ metadata, spec, status }) => {
     const applied = findCondition(status?.conditions, "SpecApplied");
     return spec?.labels?.[LABEL] === value && applied?.observedGeneration === metadata.generation;
   });
   const sentAt = await fleet.label(LABEL, value, perSecond);
   const name = perSecond === Number.POSITIVE_INFINITY ? "at once" : `${perSecond}/s`;
-  const labelledAt = await labelled.ofAll(fleet.names, "labels on the Nodes", PATIENCE_MS);
+  const labelledAt = await labelled.waitForAll(fleet.names, "labels on the Nodes", PATIENCE_MS);
   recordLatency(`specs changed, ${name}: until the Node shows it`, spans(sentAt, labelledAt));
-  const confirmedAt = await confirmed.ofAll(fleet.names, "SpecApplied of the new generation", PATIENCE_MS);
+  const confirmedAt = await confirmed.waitForAll(
+    fleet.names,
+    "SpecApplied of the new generation",
+    PATIENCE_MS,
+  );
   recordLatency(`specs changed, ${name}: until SpecApplied confirms it`, spans(sentAt, confirmedAt));
 }
 
 async function expire(): Promise<void> {
-  await fleet.stopHearts();
+  await fleet.stopHeartbeats();
   const expiresAt = new Map(
     [...fleet.renewedAt].map(([name, at]) => [name, at + AGENT_LEASE_SECONDS * 1000]),
   );
@@ -151,10 +155,10 @@ async function expire(): Promise<void> {
 }
 
 async function waitForReady(status: string, what: string): Promise<ReadonlyMap<string, number>> {
-  using seen = new Sightings(clusterNodes.store, (node) => {
+  using seen = new MatchTimes(clusterNodes.store, (node) => {
     return findCondition(node.status?.conditions, "Ready")?.status === status;
   });
-  return await seen.ofAll(fleet.names, what, PATIENCE_MS);
+  return await seen.waitForAll(fleet.names, what, PATIENCE_MS);
 }
 
 function spans(from: ReadonlyMap<string, number>, to: ReadonlyMap<string, number>): readonly Span[] {
@@ -168,7 +172,7 @@ function recordLatency(name: string, seen: readonly Span[]): void {
 async function report(): Promise<void> {
   const load = loadavg()[0]?.toFixed(1) ?? "?";
   const { longestGapMs, failures } = fleet.heartbeats;
-  const { peak, throttled } = await operator.worst();
+  const { peak, throttled } = await operator.limitUsage();
   const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(0);
   console.log(
     `${count} nodes, ${availableParallelism()} cores, load ${load} at the end. Longest time between two renewals of a ` +
@@ -181,7 +185,7 @@ async function report(): Promise<void> {
     `Peak memory charged: ${mebibytes(peak)} MiB of ${mebibytes(limits.memoryBytes)} MiB; throttled by the limit of ` +
       `${limits.cpus} CPU in ${throttled} periods of 100 ms.`,
   );
-  for (const { name, deeds: activity } of phases.filter((one) => one.name.startsWith("idle"))) {
+  for (const { name, activity } of phases.filter((one) => one.name.startsWith("idle"))) {
     const writes = writesOf(activity);
     if (writes === 0) continue;
     console.log(

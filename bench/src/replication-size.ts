@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { delay, readArguments } from "@cluster-os/std/drivers";
 import { parseUsage, type Usage } from "./daemons.ts";
 import { markdownTable } from "./markdown.ts";
-import { IDS, machineOptions, said, startMachine } from "./replication/machines.ts";
+import { IDS, nodeOptions, nextMessage, startNode } from "./replication/nodes.ts";
 
 const SAVED_EVERY_MS = 5000;
 /** The V8 options in infra/systemd/cluster-os-node-agent.service. */
@@ -51,10 +51,10 @@ async function measure(jobs: number): Promise<readonly string[]> {
   const directory = await mkdtemp("/var/tmp/cluster-os-bench-");
   const replicas: ChildProcess[] = [];
   try {
-    const options = await machineOptions(directory);
+    const options = await nodeOptions(directory);
     const state = join(directory, "a", "state");
     fill(state, jobs);
-    for (const one of options) replicas.push(await startMachine(one, [...process.execArgv, ...LIMITS]));
+    for (const one of options) replicas.push(await startNode(one, [...process.execArgv, ...LIMITS]));
     const [leader, follower] = replicas as [ChildProcess, ChildProcess];
     const copiedS = await timeToLead(leader, 1);
     const before = await Promise.all([leader, follower].map(usageOf));
@@ -81,7 +81,7 @@ async function measure(jobs: number): Promise<readonly string[]> {
 async function timeToLead(replica: ChildProcess, epoch: number): Promise<string> {
   const startedAt = performance.now();
   replica.send({ epoch, replicas: IDS, mayFound: epoch === 1 });
-  await said(replica);
+  await nextMessage(replica);
   return ((performance.now() - startedAt) / 1000).toFixed(1);
 }
 

@@ -17,8 +17,8 @@ import { save } from "@cluster-os/replication/testing";
 import { delay, readArguments } from "@cluster-os/std/drivers";
 import { latencyCells, type Span } from "./latencies.ts";
 import { markdownTable } from "./markdown.ts";
-import { openMachine, type MachineOptions } from "./replication/machine.ts";
-import { IDS, machineOptions, startMachine } from "./replication/machines.ts";
+import { openNode, type NodeOptions } from "./replication/node.ts";
+import { IDS, nodeOptions, startNode } from "./replication/nodes.ts";
 
 const { values } = readArguments({
   options: { jobs: { type: "string", default: "500" }, "per-second": { type: "string", default: "50" } },
@@ -30,10 +30,10 @@ const signal = new AbortController().signal;
 const directory = await mkdtemp(join(tmpdir(), "cluster-os-bench-"));
 const followers: ChildProcess[] = [];
 try {
-  const nodes = await machineOptions(directory);
-  const [leader, ...others] = nodes as [MachineOptions, ...MachineOptions[]];
-  const replica = await openMachine(leader);
-  for (const options of others) followers.push(await startMachine(options));
+  const nodes = await nodeOptions(directory);
+  const [leader, ...others] = nodes as [NodeOptions, ...NodeOptions[]];
+  const replica = await openNode(leader);
+  for (const options of others) followers.push(await startNode(options));
   await replica.lead({ epoch: 1, replicas: IDS, mayFound: true }, signal);
   const state = join(leader.folder, "state");
   const rows = [

@@ -121,7 +121,7 @@ async function loseController(
       findCondition(status.conditions, "FailoverReady")?.status === "True" &&
       status.nodes?.available === nodes &&
       // The controller's hostname must resolve to the new controller everywhere before the next power cut.
-      (await submitHeld(await slurm.machineBeside(controller.machine)))
+      (await submitHeld(await slurm.otherMachine(controller.machine)))
     );
   };
   await waitFor(isHealthy, {
@@ -129,7 +129,7 @@ async function loseController(
     timeoutMs: RECOVERY_TIMEOUT_MS,
     everyMs: 1000,
   });
-  const user = await slurm.machineBeside(controller.machine);
+  const user = await slurm.otherMachine(controller.machine);
   const submit = (): Promise<boolean> => submitHeld(user);
   const { cutAt, ...acknowledged } = await cutPower({
     machine: controller.machine,

@@ -20,11 +20,16 @@ import { daemonRows, type Daemon, type Usage } from "./daemons.ts";
 import { percentile } from "./latencies.ts";
 import { markdownTable } from "./markdown.ts";
 import { usageOf } from "./observe-daemons.ts";
-import { AGENT_UNIT, goBare, KEPT_UNIT } from "./slurm/bare.ts";
+import { AGENT_UNIT, startBareController, MANAGED_UNIT } from "./slurm/bare.ts";
 import { SlurmLab } from "./slurm/lab.ts";
-import { whileSlurmIsApart } from "./slurm/apart.ts";
+import { withDedicatedCpu } from "./slurm/dedicated-cpu.ts";
 import { submitHeld, cancelAll } from "./slurm/submit.ts";
-import { jobsPerSecond, MANY_AT_A_TIME, roomFor, submissionsPerSecond } from "./slurm/throughput.ts";
+import {
+  jobsPerSecond,
+  CONCURRENT_SUBMISSIONS,
+  waitForJobCapacity,
+  submissionsPerSecond,
+} from "./slurm/throughput.ts";
 
 const NAME = "bench";
 const NODES = 3;
@@ -56,10 +61,10 @@ interface Speeds {
 }
 const TITLES: Readonly<Record<keyof Speeds, string>> = {
   alone: "submitted sequentially",
-  submitted: `submitted ${MANY_AT_A_TIME} at a time`,
+  submitted: `submitted ${CONCURRENT_SUBMISSIONS} at a time`,
   through: "completed",
   aloneApart: "submitted sequentially",
-  submittedApart: `submitted ${MANY_AT_A_TIME} at a time`,
+  submittedApart: `submitted ${CONCURRENT_SUBMISSIONS} at a time`,
 };
 
 interface Placement {
@@ -76,7 +81,7 @@ try {
   const first = await settled(slurm, machines);
   const daemons = await measureDaemons(first);
   const replicated = await measure("replicated", first.user, machines);
-  await goBare(machines, first.controller);
+  await startBareController(machines, first.controller);
   await waitUntilAcceptingJobs(first.user);
   const bare = await measure("bare", first.user, machines);
   report(replicated, bare, daemons);
@@ -91,13 +96,13 @@ async function measure(
 ): Promise<readonly Speeds[]> {
   const found: Speeds[] = [];
   for (let run = 1; run <= runs; run += 1) {
-    await roomFor(user, 5 * jobs);
+    await waitForJobCapacity(user, 5 * jobs);
     const submissions = async (): Promise<readonly [number, number]> => [
       await submissionsPerSecond(user, jobs, 1),
-      await submissionsPerSecond(user, jobs, MANY_AT_A_TIME),
+      await submissionsPerSecond(user, jobs, CONCURRENT_SUBMISSIONS),
     ];
     const [alone, submitted] = await submissions();
-    const [aloneApart, submittedApart] = await whileSlurmIsApart(machines, submissions);
+    const [aloneApart, submittedApart] = await withDedicatedCpu(machines, submissions);
     const speeds = {
       alone,
       submitted,
@@ -130,7 +135,7 @@ async function settled(slurm: SlurmLab, machines: readonly Machine[]): Promise<P
   });
   for (const controller of machines)
     if ((await controller.run(["hostname"])).trim() === node) {
-      const user = await slurm.machineBeside(controller);
+      const user = await slurm.otherMachine(controller);
       await waitUntilAcceptingJobs(user);
       return { controller, user };
     }
@@ -156,7 +161,7 @@ interface Daemons {
 /** Measures the resource use of slurmctld and node-agent, while idle and during a burst of submissions. */
 async function measureDaemons({ controller, user }: Placement): Promise<Daemons> {
   const watched = [
-    { machine: controller, role: "the controller's", unit: KEPT_UNIT },
+    { machine: controller, role: "the controller's", unit: MANAGED_UNIT },
     { machine: controller, role: "the controller's", unit: AGENT_UNIT },
     { machine: user, role: "one with a replica", unit: AGENT_UNIT },
   ];
@@ -177,7 +182,7 @@ async function measureDaemons({ controller, user }: Placement): Promise<Daemons>
   await delay(restS * 1000);
   const afterIdle = await sample();
   const startedAt = performance.now();
-  await submissionsPerSecond(user, jobs, MANY_AT_A_TIME);
+  await submissionsPerSecond(user, jobs, CONCURRENT_SUBMISSIONS);
   const burstS = (performance.now() - startedAt) / 1000;
   const burst = await sample();
   return { rest: between(start, afterIdle), burst: between(afterIdle, burst), burstS };

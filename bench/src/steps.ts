@@ -1,5 +1,5 @@
 /** A progress line of `cluster-os up`. */
-export interface Reached {
+export interface Step {
   /** Seconds since `up` started. */
   readonly seconds: number;
   /** The machine it happened on; undefined for the lab as a whole. */
@@ -8,7 +8,7 @@ export interface Reached {
 }
 
 /** Parses the progress lines of `cluster-os up`, in order. */
-export function parseSteps(output: string): readonly Reached[] {
+export function parseSteps(output: string): readonly Step[] {
   return [...output.matchAll(/^ +([0-9]+\.[0-9]) s {2}(?:(m[0-9]+) )?(.+)$/gm)].map(
     ([, seconds, machine, what]) => ({
       seconds: Number(seconds),
@@ -19,7 +19,7 @@ export function parseSteps(output: string): readonly Reached[] {
 }
 
 /** Returns one row per step, with the times of the first and last machine to reach it. Lab-wide steps have a single time. */
-export function stepRows(progress: readonly Reached[], machines: number): readonly (readonly string[])[] {
+export function stepRows(progress: readonly Step[], machines: number): readonly (readonly string[])[] {
   const steps = [...new Set(progress.map(({ machine, what }) => nameOf(machine, what)))];
   return steps.map((step) => {
     const times = progress

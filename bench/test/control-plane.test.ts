@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { formationS } from "../src/control-plane/ours.ts";
+import { formationS } from "../src/control-plane/cluster-os.ts";
 import { controlPlaneRows } from "../src/control-plane/rows.ts";
 import { longestGap } from "../src/control-plane/writes.ts";
 

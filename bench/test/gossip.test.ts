@@ -1,10 +1,10 @@
 import { expect } from "chai";
 import { ours } from "../src/gossip/ours.ts";
-import { costRows, COST_HEADERS, TIME_HEADERS, timeRows, type Score } from "../src/gossip/rows.ts";
+import { costRows, COST_HEADERS, TIME_HEADERS, timeRows, type GossipResult } from "../src/gossip/rows.ts";
 import { Serf } from "../src/gossip/serf.ts";
 
 const usage = { pssKib: 0, rssKib: 0, ticks: 0 };
-const result: Score = {
+const result: GossipResult = {
   name: "ours",
   size: 5,
   agreeMs: [900, 100, 500, 300],

@@ -1,12 +1,12 @@
 import { expect } from "chai";
-import { CARRIERS, type Carrier } from "../src/mesh/carriers.ts";
-import { carrierRows, rateOf, type Transfer } from "../src/mesh/rows.ts";
+import { TRANSPORTS, type Transport } from "../src/mesh/transports.ts";
+import { transportRows, rateOf, type Transfer } from "../src/mesh/rows.ts";
 
-const [PLAIN, KERNEL, KERNEL_WITH_WG] = CARRIERS;
+const [PLAIN, KERNEL, KERNEL_WITH_WG] = TRANSPORTS;
 
 describe("the mesh benchmark", () => {
-  const at = (transport: Carrier, mbits: number, change: Partial<Transfer> = {}): Transfer => ({
-    carrier: transport,
+  const at = (transport: Transport, mbits: number, change: Partial<Transfer> = {}): Transfer => ({
+    transport,
     bytes: mbits * 125_000,
     ms: 1000,
     busyMs: 500,
@@ -26,15 +26,15 @@ describe("the mesh benchmark", () => {
       at(KERNEL, 400, { busyMs: 100, roundTripUs: 90 }),
       at(KERNEL, 450, { busyMs: 900, roundTripUs: 50 }),
     ];
-    expect(carrierRows(transfers)).to.deep.equal([
+    expect(transportRows(transfers)).to.deep.equal([
       ["plain veth", "1000", "900 - 1100", "100", "4.0", "40"],
       ["WireGuard in the kernel", "450", "400 - 500", "45", "8.0", "50"],
     ]);
   });
 
   it("separates transports that have the same name", () => {
-    const [, , , , userspaceWithWg] = CARRIERS;
+    const [, , , , userspaceWithWg] = TRANSPORTS;
     expect(KERNEL_WITH_WG.name).to.equal(userspaceWithWg.name);
-    expect(carrierRows([at(KERNEL_WITH_WG, 100), at(userspaceWithWg, 50)])).to.have.length(2);
+    expect(transportRows([at(KERNEL_WITH_WG, 100), at(userspaceWithWg, 50)])).to.have.length(2);
   });
 });

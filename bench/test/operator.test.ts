@@ -2,8 +2,8 @@ import { NAMESPACE } from "@cluster-os/api";
 import { expect } from "chai";
 import { latencyCells, percentile } from "../src/latencies.ts";
 import { fakeFleet, type FakeNode } from "../src/operator/fleet-objects.ts";
-import type { Look } from "../src/operator/operator-process.ts";
-import { deedsBetween, PHASE_HEADERS, phaseRow, writesOf } from "../src/operator/phases.ts";
+import type { OperatorSnapshot } from "../src/operator/operator-process.ts";
+import { activityBetween, PHASE_HEADERS, phaseRow, writesOf } from "../src/operator/phases.ts";
 import { parseQuantity } from "../src/operator/quantity.ts";
 import { parseSamples, total } from "../src/operator/samples.ts";
 
@@ -17,7 +17,7 @@ workqueue_depth{name="clusternode"} 0
 up 1
 `;
 
-function snapshot(at: number, ticks: number, metrics: string): Look {
+function snapshot(at: number, ticks: number, metrics: string): OperatorSnapshot {
   const usage = { pssKib: 61_440, rssKib: 92_160, ticks };
   return { at, usage, charged: 40 * 2 ** 20, samples: parseSamples(metrics) };
 }
@@ -57,16 +57,20 @@ describe("the operator's activity", () => {
     const later = METRICS.replace("} 7", "} 10")
       .replace("} 4", "} 6")
       .replace('_sum{verb="PATCH"} 1', '_sum{verb="PATCH"} 1.6');
-    const activity = deedsBetween(snapshot(0, 100, METRICS), snapshot(2000, 110, later));
+    const activity = activityBetween(snapshot(0, 100, METRICS), snapshot(2000, 110, later));
     expect(activity).to.include({ seconds: 2, patches: 3, puts: 2, posts: 0, reconciles: 0 });
     expect(activity.cpuShare).to.be.closeTo(0.05, 1e-9);
-    expect(activity.answerMs).to.be.closeTo(200, 1e-6);
+    expect(activity.patchLatencyMs).to.be.closeTo(200, 1e-6);
     expect(writesOf(activity)).to.equal(3);
   });
 
   it("is a row of the table", () => {
     const after = snapshot(2000, 110, METRICS);
-    const row = phaseRow({ name: "idle", deeds: deedsBetween(snapshot(0, 100, METRICS), after), after });
+    const row = phaseRow({
+      name: "idle",
+      activity: activityBetween(snapshot(0, 100, METRICS), after),
+      after,
+    });
     expect(row).to.have.length(PHASE_HEADERS.length);
     expect(row.slice(-4)).to.deep.equal(["5.0", "60", "90", "40"]);
   });

@@ -1,5 +1,5 @@
 import type { Lab, Machine } from "@cluster-os/lab";
-import { giveClockBack, setClock, takeClock } from "../support/clock.ts";
+import { removeFakeClock, setClock, installFakeClock } from "../support/clock.ts";
 import { signalProgram, thaw } from "../support/programs.ts";
 import { SERVER, SmallDisk } from "../support/small-disk.ts";
 import type { Fault } from "./schedule.ts";
@@ -48,9 +48,9 @@ export async function inject(lab: Lab, fault: Fault): Promise<Injected> {
     }
     case "clock": {
       const machine = await machineOf(lab, fault.machine);
-      await takeClock(machine);
+      await installFakeClock(machine);
       await setClock(machine, fault.offset);
-      return { isHit: true, undo: () => giveClockBack(machine) };
+      return { isHit: true, undo: () => removeFakeClock(machine) };
     }
   }
 }

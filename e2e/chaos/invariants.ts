@@ -3,7 +3,7 @@ import type { Lab } from "@cluster-os/lab";
 import { must } from "../support/cluster-os.ts";
 import { nodeStates, onMachine } from "../support/slurm.ts";
 import { hasSharedHome, isRedundant } from "../support/storage.ts";
-import { whatIsWrong as findClusterProblem } from "../support/well.ts";
+import { findProblem as findClusterProblem } from "../support/health.ts";
 import { NAMESPACE } from "./writer.ts";
 
 /** What no fault may change. */
@@ -21,7 +21,7 @@ export async function identityOf(machines: number): Promise<Identity> {
 }
 
 /** The first reason why the cluster, its storage or SLURM is unhealthy; undefined if all are healthy. */
-export async function whatIsWrong(lab: Lab): Promise<string | undefined> {
+export async function findProblem(lab: Lab): Promise<string | undefined> {
   const problem = await findClusterProblem(lab);
   if (problem !== undefined) return problem;
   const machines = await lab.machines();

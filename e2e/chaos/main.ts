@@ -12,11 +12,11 @@ import { describeError } from "@cluster-os/std";
 import { delay, readArguments, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { LAB, must } from "../support/cluster-os.ts";
-import { bootAnew, MINUTE_MS, saveJournals, SLOW_NODES, waitAtLeast } from "../support/scenario.ts";
+import { bootFreshLab, MINUTE_MS, saveJournals, SLOW_NODES, waitAtLeast } from "../support/scenario.ts";
 import { addUser } from "../support/users.ts";
 import { inject } from "./faults.ts";
 import { HOME_USER, HomeWriter } from "./home-writer.ts";
-import { identityOf, submitJob, violations, whatIsWrong, type Identity } from "./invariants.ts";
+import { identityOf, submitJob, violations, findProblem, type Identity } from "./invariants.ts";
 import { renderRun, type RoundResult } from "./report.ts";
 import { describeFault, drawRounds, type Round } from "./schedule.ts";
 import { NAMESPACE, Writer } from "./writer.ts";
@@ -62,7 +62,7 @@ async function run(seed: number, minutes: number, machines: number): Promise<num
 async function boot(machines: number): Promise<Lab> {
   log(`booting ${machines} machines`);
   const options = ["--features", "storage", "--max-servers", "3", "--failed-server-grace", GRACE];
-  await bootAnew(machines, ...options, ...SLOW_NODES);
+  await bootFreshLab(machines, ...options, ...SLOW_NODES);
   const lab = new Lab({ name: LAB });
   await waitUntilHealthy(lab);
   await must(["kubectl", "create", "namespace", NAMESPACE]);
@@ -169,7 +169,7 @@ async function waitUntilHealthy(lab: Lab): Promise<number> {
   let since: number | undefined;
   const isHealthy = async (): Promise<boolean> => {
     const checkedAt = performance.now();
-    problem = await whatIsWrong(lab).catch((error: unknown) => String(error));
+    problem = await findProblem(lab).catch((error: unknown) => String(error));
     since = problem === undefined ? (since ?? checkedAt) : undefined;
     return since !== undefined && performance.now() - since >= STEADY_MS;
   };

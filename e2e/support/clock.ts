@@ -17,7 +17,7 @@ const SETTINGS = [
 const dropIn = (unit: string): string => `/run/systemd/system/${unit}.service.d/clock.conf`;
 
 /** Restarts the machine's daemons with a fake clock, which initially shows the host's time. */
-export async function takeClock(machine: Machine): Promise<void> {
+export async function installFakeClock(machine: Machine): Promise<void> {
   await setClock(machine, "+0");
   const text = ["[Service]", ...SETTINGS.map((one) => `Environment=${one}`), ""].join("\n");
   for (const unit of UNITS) {
@@ -33,7 +33,7 @@ export async function setClock(machine: Machine, offset: string): Promise<void> 
 }
 
 /** Restarts the daemons with the host's clock. */
-export async function giveClockBack(machine: Machine): Promise<void> {
+export async function removeFakeClock(machine: Machine): Promise<void> {
   await machine.run(["rm", "--force", ...UNITS.map(dropIn), OFFSET]);
   await restart(machine);
 }

@@ -11,7 +11,7 @@ export const LAB = process.env["CLUSTER_OS_LAB"] ?? "e2e";
 
 const root = join(import.meta.dirname, "../..");
 
-export interface Ended {
+export interface CommandResult {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -21,7 +21,7 @@ export interface Ended {
 export async function clusterOs(
   args: readonly string[],
   options: { readonly input?: string } = {},
-): Promise<Ended> {
+): Promise<CommandResult> {
   const { exitCode, stdout, stderr } = await execa("cluster-os", args, {
     cwd: root,
     // Each feature adds to the time of a boot, so a scenario names those that it needs with --features.

@@ -17,7 +17,7 @@ export async function findingKinds(machine: string): Promise<readonly string[]> 
 }
 
 /** Waits for a finding of this kind, and returns the first. */
-export function found(machine: string, kind: string, timeoutMs = 30_000): Promise<DoctorFinding> {
+export function waitForFinding(machine: string, kind: string, timeoutMs = 30_000): Promise<DoctorFinding> {
   return waitFor(async () => (await examine(machine)).find((one) => one.kind === kind), {
     what: `the finding ${kind} of ${machine}`,
     timeoutMs,

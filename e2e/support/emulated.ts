@@ -7,12 +7,12 @@ import { bundleContract } from "@cluster-os/node-wireguard/guest";
 import { waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { LAB } from "./cluster-os.ts";
-import * as health from "./well.ts";
+import * as health from "./health.ts";
 
 /** Emulated machines are polled rarely, because each check costs them seconds of CPU time. */
 const EVERY_MS = 5_000;
 /** The interval for checks that log in and run kubectl on the machine, which cost even more. */
-export const SELDOM_MS = 20_000;
+export const SLOW_POLL_MS = 20_000;
 
 /** The package's installation directory, and a directory on tmpfs. */
 const PACKAGE = "/usr/lib/cluster-os";

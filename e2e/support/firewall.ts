@@ -3,7 +3,7 @@ import { clusterOs, must } from "./cluster-os.ts";
 const CONFIG = "/etc/cluster-os/cluster-os.yaml";
 
 /** Starts a server that responds with "here" on a TCP port of all the machine's addresses, until the machine stops. */
-export async function answerOn(machine: string, port: number): Promise<void> {
+export async function listenOn(machine: string, port: number): Promise<void> {
   const socat = ["socat", `TCP6-LISTEN:${port},fork,reuseaddr`, "SYSTEM:echo here"];
   await must([
     "shell",
@@ -18,13 +18,13 @@ export async function answerOn(machine: string, port: number): Promise<void> {
 }
 
 /** Whether `machine` gets that response from the address and port. */
-export async function isAnswered(machine: string, address: string, port: number): Promise<boolean> {
+export async function isReachable(machine: string, address: string, port: number): Promise<boolean> {
   const socat = ["socat", "-T5", "-", `TCP:${address}:${port},connect-timeout=3`];
   return (await clusterOs(["shell", machine, "--", ...socat])).stdout.includes("here");
 }
 
 /** Returns a machine's link-local address on the LAN, without the zone. */
-export function cableAddressOf(machine: string): Promise<string> {
+export function linkLocalAddressOf(machine: string): Promise<string> {
   return addressOf(machine, ["-6", "address", "show", "dev", "eth0", "scope", "link"]);
 }
 
@@ -42,6 +42,6 @@ async function addressOf(machine: string, args: readonly string[]): Promise<stri
 }
 
 /** Appends a line to a machine's config file. */
-export async function give(machine: string, line: string): Promise<void> {
+export async function appendConfigLine(machine: string, line: string): Promise<void> {
   await must(["shell", machine, "--", "tee", "--append", CONFIG], { input: `${line}\n` });
 }

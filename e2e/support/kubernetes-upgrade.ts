@@ -32,7 +32,7 @@ export async function buildNext(): Promise<KubernetesPackage> {
 }
 
 /** Copies a file from this host into a machine's /root, and returns its path there. */
-export async function give(machine: Machine, file: string): Promise<string> {
+export async function copyToMachine(machine: Machine, file: string): Promise<string> {
   const path = `/root/${basename(file)}`;
   await machine.run(["dd", `of=${path}`, "bs=1M", "status=none"], { stdin: await readFile(file) });
   return path;

@@ -79,7 +79,7 @@ export class LaptopKubectl {
   }
 
   /** Waits until the API no longer accepts the kubeconfig. */
-  isRefused(): Promise<void> {
+  waitUntilRejected(): Promise<void> {
     return eventually("the kubeconfig is rejected", async () =>
       expect((await this.exec(LIST_PODS)).stderr).to.contain("You must be logged in"),
     );

@@ -3,7 +3,7 @@ import type { Lab, Machine } from "@cluster-os/lab";
 import { clusterNodes, meshAddressOf, nodeNameOf } from "./nodes.ts";
 
 /** The machines of a cluster that has exactly one worker. */
-export interface Parts {
+export interface MachinesByRole {
   readonly servers: readonly Machine[];
   readonly worker: Machine;
 }
@@ -29,7 +29,7 @@ export async function labNodes(lab: Lab): Promise<readonly LabNode[]> {
 }
 
 /** Groups the lab's machines by the role of their node. */
-export async function findParts(lab: Lab): Promise<Parts> {
+export async function machinesByRole(lab: Lab): Promise<MachinesByRole> {
   const nodes = await clusterNodes();
   const roleOf = new Map(nodes.map(({ metadata, status }) => [metadata.name, status?.roles?.[0]]));
   const machines = await Promise.all(

@@ -56,7 +56,7 @@ export class RouterRegistry {
     if (this.#directory !== "") await rm(this.#directory, { recursive: true });
   }
 
-  authority(): Promise<string> {
+  caCertificate(): Promise<string> {
     return readFile(join(this.#directory, "ca.crt"), "utf8");
   }
 

@@ -2,7 +2,7 @@
 import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { must } from "./cluster-os.ts";
-import { answerOf, timed } from "./scenario.ts";
+import { waitForValue, timed } from "./scenario.ts";
 
 const MUNGE_KEY = "/etc/munge/munge.key";
 
@@ -30,14 +30,14 @@ export async function isPeer(machines: readonly Machine[], key: string): Promise
 }
 
 /** Waits until every member uses a gossip key that is newer than the first, and which the revoked node does not have. */
-export async function expectNewRingKey(revoked: string): Promise<void> {
+export async function expectNewGossipKey(revoked: string): Promise<void> {
   await timed("a new gossip key", async () => {
     const { number, stage, members } = await keyStatus();
     return number > 1 && stage === "active" && members.length > 0 && members.every((one) => one.isNewest);
   });
-  expect((await answerOf("the gossip keyring", keyStatus)).members.map(({ name }) => name)).to.not.include(
-    revoked,
-  );
+  expect(
+    (await waitForValue("the gossip keyring", keyStatus)).members.map(({ name }) => name),
+  ).to.not.include(revoked);
 }
 
 /** Waits until the remaining machines share a munge key that the revoked one does not have. */

@@ -16,7 +16,7 @@ const LOGS = join(import.meta.dirname, "../../dist/logs");
 export const SLOW_NODES = ["--config-line", "timeoutScale: 3"] as const;
 
 /** Replaces the lab's machines with new bare ones, and waits until all are Ready. `options` go to `cluster-os up`. */
-export async function bootAnew(machines: number, ...options: readonly string[]): Promise<string> {
+export async function bootFreshLab(machines: number, ...options: readonly string[]): Promise<string> {
   await must(["down"]);
   return must(["up", "--nodes", String(machines), "--timeout", "780", ...options]);
 }
@@ -25,7 +25,7 @@ export async function bootAnew(machines: number, ...options: readonly string[]):
  * A scenario's `after` hook: removes the machines, unless `CLUSTER_OS_KEEP_LAB` is set. If a test or a `before` hook failed, it
  * first saves the journals in `dist/logs`, because a rare failure has to be diagnosed from a single run.
  */
-export async function endLab(this: Mocha.Context): Promise<void> {
+export async function tearDownLab(this: Mocha.Context): Promise<void> {
   // Thousands of jobs leave 60,000 files. Removing them takes two minutes on a busy host whose disk discards every freed block.
   this.timeout(5 * MINUTE_MS);
   const suite = this.test?.parent;
@@ -105,6 +105,6 @@ export async function eventually(
 }
 
 /** Waits until `read` returns a value instead of throwing or returning undefined. The caller then asserts on that first value. */
-export function answerOf<T>(what: string, read: () => Promise<T | undefined>): Promise<T> {
+export function waitForValue<T>(what: string, read: () => Promise<T | undefined>): Promise<T> {
   return waitFor(read, { what, timeoutMs: Math.max(MINUTE_MS, minTimeoutMs), everyMs });
 }

@@ -1,7 +1,7 @@
 import type { Machine } from "@cluster-os/lab";
 import { timed } from "./scenario.ts";
 import { SAVED_JOBS } from "./slurm-state.ts";
-import { onMachine, slurmctldSaid, submit, TOOK_OVER } from "./slurm.ts";
+import { onMachine, slurmctldLogTimes, submit, TOOK_OVER } from "./slurm.ts";
 
 const UNIT = "slurm-burst";
 const STOP = "/run/slurm-burst.stop";
@@ -30,7 +30,7 @@ interface Submission {
 
 /** What happened to the jobs that a controller acknowledged before it failed. */
 export interface Survival {
-  readonly told: number;
+  readonly acknowledged: number;
   readonly lost: number;
   /** Seconds from the acknowledgement of the first lost job to the failed controller's last acknowledgement. */
   readonly lostWithinSeconds: number;
@@ -41,7 +41,7 @@ export interface Survival {
 }
 
 /** Makes slurmctld save its jobs once. Without any saved jobs, a new controller reuses acknowledged IDs. */
-export async function haveJobsSaved(controller: Machine, user: Machine): Promise<void> {
+export async function ensureJobsSaved(controller: Machine, user: Machine): Promise<void> {
   const id = await submit(user, "--hold", "--wrap=true");
   await timed("slurmctld has saved its jobs", async () => {
     return (await controller.exec(["test", "-s", SAVED_JOBS])).exitCode === 0;
@@ -76,7 +76,7 @@ export async function startBurst(machine: Machine): Promise<(next: Machine) => P
       });
     const queued = await onMachine(machine.number, "squeue", "--noheader", `--name=${name}`, "--format=%A");
     await onMachine(machine.number, "scancel", `--name=${name}`);
-    const tookOverMs = (await slurmctldSaid(next, TOOK_OVER)).at(-1) ?? NaN;
+    const tookOverMs = (await slurmctldLogTimes(next, TOOK_OVER)).at(-1) ?? NaN;
     return survival(submissions, new Set(queued.split("\n").map(Number)), tookOverMs);
   };
 }
@@ -94,7 +94,7 @@ function survival(
   const lost = before.filter(isLost);
   const lastMs = before.at(-1)?.acknowledgedMs ?? 0;
   return {
-    told: before.length,
+    acknowledged: before.length,
     lost: lost.length,
     lostWithinSeconds: (lastMs - (lost[0]?.acknowledgedMs ?? lastMs)) / 1000,
     lostLater: after.filter(isLost).length,

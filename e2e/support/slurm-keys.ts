@@ -11,7 +11,7 @@ const ROTATION_MS = { munge: 2 * MINUTE_MS, slurm: 5 * MINUTE_MS } as const;
  * Requests a key rotation, and waits until the new key is the only one and every node except `away` signs with it. Returns the
  * key's generation.
  */
-export async function exchange(
+export async function rotateSlurmKey(
   value: string,
   { away, auth = "munge" }: { readonly away?: string; readonly auth?: "munge" | "slurm" } = {},
 ): Promise<number> {

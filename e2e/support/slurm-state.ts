@@ -1,7 +1,7 @@
 /** Where slurmctld's saved state is, and how far its replicas are. */
 import { findCondition } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
-import { MANIFESTS_FOLDER } from "@cluster-os/replication";
+import { MANIFESTS_DIRECTORY } from "@cluster-os/replication";
 import { machineOf } from "./machines.ts";
 import { timed } from "./scenario.ts";
 import { onMachine, slurmCluster, submit } from "./slurm.ts";
@@ -44,7 +44,7 @@ export async function isReplicated(controller: Machine, other: Machine): Promise
   const { stdout } = await other.exec([
     "sh",
     "-c",
-    `cat ${SLURM_REPLICA}/${MANIFESTS_FOLDER}/*[0-9] | base64`,
+    `cat ${SLURM_REPLICA}/${MANIFESTS_DIRECTORY}/*[0-9] | base64`,
   ]);
   return Buffer.from(stdout, "base64").includes(hash, 0, "hex");
 }
@@ -55,7 +55,7 @@ export async function isSaved(controller: Machine, jobName: string): Promise<boo
 }
 
 /** Returns the machines other than the controller that have a replica of slurmctld's state. */
-export async function copiesBeside(lab: Lab, controller: Machine): Promise<readonly Machine[]> {
+export async function otherReplicas(lab: Lab, controller: Machine): Promise<readonly Machine[]> {
   const { replicas = [] } = (await slurmCluster()).status ?? {};
   const machines = await Promise.all(replicas.map(({ node }) => machineOf(lab, node)));
   return machines.filter(({ number }) => number !== controller.number);

@@ -22,7 +22,7 @@ export class SlurmUse {
     this.#epoch = epoch;
   }
 
-  static async begin(lab: Lab): Promise<SlurmUse> {
+  static async start(lab: Lab): Promise<SlurmUse> {
     const { node, epoch } = (await slurmCluster()).status?.activeController ?? {};
     const controller = await machineOf(lab, node ?? expect.fail("no controller"));
     const others = (await lab.machines()).filter(({ number }) => number !== controller.number);
@@ -37,7 +37,7 @@ export class SlurmUse {
   }
 
   /** Submits a job every few seconds for `ms`. Each must be accepted and complete. */
-  async goOn(ms: number): Promise<void> {
+  async submitFor(ms: number): Promise<void> {
     const jobs: string[] = [];
     let longestMs = 0;
     for (const end = performance.now() + ms; performance.now() < end; await delay(EVERY_MS)) {
@@ -51,7 +51,7 @@ export class SlurmUse {
   }
 
   /** Fails if slurmctld has restarted or the controller epoch has changed. */
-  async expectUnmoved(): Promise<void> {
+  async expectSameController(): Promise<void> {
     expect(await slurmctld(this.#controller.number)).to.equal(this.#process);
     expect((await slurmCluster()).status?.activeController?.epoch).to.equal(this.#epoch);
   }

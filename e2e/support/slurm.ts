@@ -106,10 +106,10 @@ export async function findSlurmctld(machine: Machine): Promise<string | undefine
 export const TOOK_OVER = "Running as primary controller";
 
 /** What slurmctld logs for each accepted job. */
-export const TOOK_A_JOB = "_slurm_rpc_submit_batch_job: JobId=";
+export const ACCEPTED_JOB = "_slurm_rpc_submit_batch_job: JobId=";
 
 /** Returns when slurmctld logged lines with this text, in milliseconds. All lab machines share one clock. */
-export async function slurmctldSaid(machine: Machine, text: string): Promise<readonly number[]> {
+export async function slurmctldLogTimes(machine: Machine, text: string): Promise<readonly number[]> {
   const { stdout } = await machine.exec(["grep", "--fixed-strings", text, "/var/log/slurm/slurmctld.log"]);
   return [...stdout.matchAll(/^\[(.+?)\]/gm)].map(([, time = ""]) => Date.parse(time));
 }

@@ -2,7 +2,7 @@ import type { Machine } from "@cluster-os/lab";
 
 /** The directories to move, and the commands that stop and start their writers. */
 interface Contents {
-  readonly folders: readonly string[];
+  readonly directories: readonly string[];
   readonly stop: string;
   readonly start: string;
 }
@@ -11,7 +11,7 @@ interface Contents {
  * A server's essential state: etcd's data and bootstrap's protocol state. The kubelet is stopped so that it cannot restart etcd.
  */
 export const SERVER: Contents = {
-  folders: ["/var/lib/etcd", "/var/lib/cluster-os/state"],
+  directories: ["/var/lib/etcd", "/var/lib/cluster-os/state"],
   stop: `systemctl stop cluster-os-bootstrap kubelet
 pkill --exact etcd || true
 while pidof etcd >/dev/null; do sleep 0.1; done`,
@@ -19,8 +19,8 @@ while pidof etcd >/dev/null; do sleep 0.1; done`,
 };
 
 /** A node's replica of slurmctld's state. node-agent is masked, because bootstrap would restart it. */
-export const SLURM_COPY: Contents = {
-  folders: ["/var/lib/cluster-os/replicas"],
+export const SLURM_REPLICA: Contents = {
+  directories: ["/var/lib/cluster-os/replicas"],
   stop: "systemctl mask --quiet --runtime --now cluster-os-node-agent",
   start: `systemctl unmask --quiet --runtime cluster-os-node-agent
 systemctl start cluster-os-node-agent`,
@@ -70,7 +70,7 @@ export class SmallDisk {
 
   /** Moves the directories to the small disk. The daemons that write to them are stopped meanwhile. */
   static async moveIn(machine: Machine, contents: Contents): Promise<SmallDisk> {
-    await machine.run(["sh", "-c", moveIn(contents), "sh", ...contents.folders]);
+    await machine.run(["sh", "-c", moveIn(contents), "sh", ...contents.directories]);
     return new SmallDisk(machine, contents);
   }
 
@@ -86,6 +86,6 @@ export class SmallDisk {
 
   /** Moves everything back to where it was. */
   async moveOut(): Promise<void> {
-    await this.#machine.run(["sh", "-c", moveOut(this.#contents), "sh", ...this.#contents.folders]);
+    await this.#machine.run(["sh", "-c", moveOut(this.#contents), "sh", ...this.#contents.directories]);
   }
 }

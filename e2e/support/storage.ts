@@ -32,7 +32,7 @@ export async function hasSharedHome(machine: Machine): Promise<boolean> {
 }
 
 /** Queries Ceph on one of these nodes that runs a monitor. Tests use it only to observe, never to repair. */
-export async function askCeph<T>(nodes: readonly LabNode[], ...command: readonly string[]): Promise<T> {
+export async function queryCeph<T>(nodes: readonly LabNode[], ...command: readonly string[]): Promise<T> {
   for (const { machine, name } of nodes) {
     if ((await storageReport(machine)).monitor !== "InQuorum") continue;
     const ceph = ["ceph", `--conf=${STORAGE_STATE_DIRECTORY}/ceph.conf`, `--name=client.admin.${name}`];
@@ -51,7 +51,7 @@ interface FilesystemDump {
 
 /** The node with the active metadata server. */
 export async function metadataNode(nodes: readonly LabNode[]): Promise<LabNode> {
-  const { filesystems } = await askCeph<FilesystemDump>(nodes, "fs", "dump");
+  const { filesystems } = await queryCeph<FilesystemDump>(nodes, "fs", "dump");
   const active = Object.values(filesystems[0]?.mdsmap.info ?? {}).find(({ state }) => state === "up:active");
   return nodes.find(({ name }) => active?.name.endsWith(name)) ?? expect.fail("no metadata server is active");
 }

@@ -1,12 +1,12 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Machine } from "@cluster-os/lab";
-import { kubectlOn } from "./own-api.ts";
+import { kubectlOn } from "./local-kubectl.ts";
 
 const SCRIPT = "/run/object-writer.ts";
 
 /** The result of a stream of writes. */
-export interface Written {
+export interface WriteStreamResult {
   readonly acknowledged: readonly number[];
   /** The number of failed writes, by HTTP status or error. */
   readonly refused: Readonly<Record<string, number>>;
@@ -64,13 +64,13 @@ export class WriteStream {
     return list !== undefined && (JSON.parse(list) as { readonly items: unknown[] }).items.length >= count;
   }
 
-  async stop(): Promise<Written> {
+  async stop(): Promise<WriteStreamResult> {
     await this.#options.from.exec(["pkill", "--signal=TERM", "--full", SCRIPT]);
-    return JSON.parse(await this.#output) as Written;
+    return JSON.parse(await this.#output) as WriteStreamResult;
   }
 
   /** Returns the acknowledged writes that are missing from the API. */
-  async missing({ acknowledged }: Written): Promise<readonly number[]> {
+  async missing({ acknowledged }: WriteStreamResult): Promise<readonly number[]> {
     const { server, namespace } = this.#options;
     const names = await kubectlOn(server, ["get", "configmaps", `--namespace=${namespace}`, "--output=name"]);
     if (names === undefined) throw new Error("cannot list the written objects");

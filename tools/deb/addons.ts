@@ -4,7 +4,7 @@ import { addonsImage } from "../images/addons.ts";
 import { REGISTRY } from "../images/images.ts";
 import { writeImage } from "../images/oci.ts";
 import { CACHE, REPOSITORY } from "./args.ts";
-import { kept, keyOf, keyOfFiles } from "./kept.ts";
+import { cachedBuild, keyOf, keyOfFiles } from "./cache.ts";
 import { debianTreePath, layeredDebianTree } from "./parts.ts";
 
 const SOURCES = join(REPOSITORY, "tools/addons");
@@ -17,14 +17,14 @@ export async function addonsImageKey(): Promise<string> {
 export async function buildAddonsImage(): Promise<{ readonly file: string; readonly reference: string }> {
   const key = await addonsImageKey();
   const reference = `${REGISTRY}/cluster-os/addons:${key.slice(0, 12)}`;
-  const directory = await kept(join(CACHE, "addons-image"), key, async (draft) => {
+  const directory = await cachedBuild(join(CACHE, "addons-image"), key, async (draft) => {
     await writeImage(await addonsImage(await addonsProgram(), await layeredDebianTree(), reference), draft);
   });
   return { file: join(directory, "system-addons.tar"), reference };
 }
 
 async function addonsProgram(): Promise<string> {
-  const directory = await kept(join(CACHE, "addons"), await keyOfFiles(SOURCES), async (draft) => {
+  const directory = await cachedBuild(join(CACHE, "addons"), await keyOfFiles(SOURCES), async (draft) => {
     await execa(join(SOURCES, "build.sh"), [join(draft, "addons")]);
   });
   return join(directory, "addons");

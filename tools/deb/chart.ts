@@ -3,7 +3,7 @@ import { execa } from "execa";
 import { parseAllDocuments } from "yaml";
 import { REPOSITORY } from "./args.ts";
 import { helm } from "./helm.ts";
-import { keyOf, keyOfFiles } from "./kept.ts";
+import { keyOf, keyOfFiles } from "./cache.ts";
 
 /** The Helm chart of the in-cluster components. */
 export const CHART = join(REPOSITORY, "infra/charts/cluster-os");

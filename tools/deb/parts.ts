@@ -5,7 +5,7 @@ import { execa } from "execa";
 import { REGISTRY } from "../images/images.ts";
 import { buildOperatorsImage } from "../images/operators.ts";
 import { CACHE, REPOSITORY } from "./args.ts";
-import { kept, keyOf, keyOfFiles } from "./kept.ts";
+import { cachedBuild, keyOf, keyOfFiles } from "./cache.ts";
 
 /** Package contents that are slow to build and rarely change. Each is cached by a hash of its inputs. */
 export { fencer } from "../fencer/build.ts";
@@ -17,7 +17,7 @@ export async function nodeRuntime(): Promise<string> {
   const program = join(dirname(manifest), "bin/node");
   const { version } = JSON.parse(await readFile(manifest, "utf8")) as { version: string };
   const { size } = await stat(program);
-  const directory = await kept(join(CACHE, "node"), keyOf(version, String(size)), async (draft) => {
+  const directory = await cachedBuild(join(CACHE, "node"), keyOf(version, String(size)), async (draft) => {
     await execa("strip", ["--strip-unneeded", "-o", join(draft, "node"), program]);
     await chmod(join(draft, "node"), 0o755);
   });
@@ -27,7 +27,7 @@ export async function nodeRuntime(): Promise<string> {
 /** wireguard-go, for kernels without WireGuard: Debian 12's build is five times slower than this one. */
 export async function wireguardGo(): Promise<string> {
   const sources = join(REPOSITORY, "tools/wireguard-go");
-  const directory = await kept(join(CACHE, "wireguard"), await keyOfFiles(sources), async (draft) => {
+  const directory = await cachedBuild(join(CACHE, "wireguard"), await keyOfFiles(sources), async (draft) => {
     await execa(join(sources, "build.sh"), [join(draft, "wireguard-go")]);
   });
   return join(directory, "wireguard-go");
@@ -36,7 +36,7 @@ export async function wireguardGo(): Promise<string> {
 /** Debian 13's serf, for benchmarks against our own membership protocol. */
 export async function serf(): Promise<string> {
   const builder = join(REPOSITORY, "tools/root-tree/packages.sh");
-  const directory = await kept(join(CACHE, "serf"), await keyOfFiles(builder), async (draft) => {
+  const directory = await cachedBuild(join(CACHE, "serf"), await keyOfFiles(builder), async (draft) => {
     await execa(builder, ["trixie", "serf", join(draft, "tree")], { stderr: "inherit" });
   });
   return join(directory, "tree/usr/bin/serf");
@@ -76,7 +76,7 @@ export async function debianTree(): Promise<string> {
 /** Builds the container images, and returns the directory of their tarballs. */
 export async function images(minor: Minor): Promise<string> {
   return join(
-    await kept(join(CACHE, "images"), await imagesKey(minor), async (draft) => {
+    await cachedBuild(join(CACHE, "images"), await imagesKey(minor), async (draft) => {
       const coredns = join(draft, "coredns");
       await execa(join(REPOSITORY, "tools/coredns/build.sh"), [coredns]);
       const inputs = [
@@ -106,16 +106,20 @@ export async function operatorsImage(
   const key = await operatorsImageKey(bundle);
   const reference = `${REGISTRY}/cluster-os/operators:${version}-${key.slice(0, 12)}`;
   const name = "operators.tar";
-  const directory = await kept(join(CACHE, "operators-image"), keyOf(key, reference), async (draft) => {
-    const file = join(draft, name);
-    await buildOperatorsImage({
-      bundle,
-      node: await nodeRuntime(),
-      tree: await debianTree(),
-      reference,
-      file,
-    });
-  });
+  const directory = await cachedBuild(
+    join(CACHE, "operators-image"),
+    keyOf(key, reference),
+    async (draft) => {
+      const file = join(draft, name);
+      await buildOperatorsImage({
+        bundle,
+        node: await nodeRuntime(),
+        tree: await debianTree(),
+        reference,
+        file,
+      });
+    },
+  );
   return { file: join(directory, name), reference };
 }
 

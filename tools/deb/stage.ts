@@ -11,7 +11,7 @@ import { stageNetworkDefaults } from "./network-defaults.ts";
 import { entryOf, packagesOfKind, type PackageName } from "./packages.ts";
 import * as parts from "./parts.ts";
 import { stageStaticFiles } from "./static-files.ts";
-import { isDropIn, programsCalled, UNIT_FOLDER, unitsOf, type Units } from "./units.ts";
+import { isDropIn, programsCalled, UNIT_DIRECTORY, unitsOf, type Units } from "./units.ts";
 
 const LIB = "usr/lib/cluster-os";
 /** The command names that cluster-os-kubernetes installs. */
@@ -123,9 +123,9 @@ export async function stageCommon(root: string, name: PackageName, bundled: Bund
 
 async function stageUnits(root: string, units: Units): Promise<void> {
   for (const entry of units.entries)
-    await install(join(UNIT_FOLDER, entry), join(root, "usr/lib/systemd/system", entry), 0o644);
+    await install(join(UNIT_DIRECTORY, entry), join(root, "usr/lib/systemd/system", entry), 0o644);
   for (const name of units.libexec)
-    await install(join(UNIT_FOLDER, "libexec", name), join(root, LIB, "libexec", name), 0o755);
+    await install(join(UNIT_DIRECTORY, "libexec", name), join(root, LIB, "libexec", name), 0o755);
 }
 
 /**
@@ -142,7 +142,7 @@ export async function requireCalledPrograms(root: string, units: Units): Promise
   const own = await readdir(root, { recursive: true });
   const available = new Set([...own, ...ofCore].map((path) => `/${path}`));
   for (const entry of units.entries.filter((name) => !isDropIn(name))) {
-    for (const program of programsCalled(await readFile(join(UNIT_FOLDER, entry), "utf8"))) {
+    for (const program of programsCalled(await readFile(join(UNIT_DIRECTORY, entry), "utf8"))) {
       if (!available.has(program)) throw new Error(`${entry} calls ${program}, which is not in the package`);
     }
   }

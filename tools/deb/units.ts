@@ -14,7 +14,7 @@ export interface Units {
   readonly libexec: readonly string[];
 }
 
-export const UNIT_FOLDER = join(REPOSITORY, "infra/systemd");
+export const UNIT_DIRECTORY = join(REPOSITORY, "infra/systemd");
 
 /** The package of a path in infra/systemd. A drop-in that is named after a package belongs to that package. */
 export function ownerOf(path: string): PackageName {
@@ -31,12 +31,12 @@ export function isDropIn(entry: string): boolean {
 }
 
 export async function unitsOf(packageName: PackageName): Promise<Units> {
-  const all = await readdir(UNIT_FOLDER, { recursive: true });
+  const all = await readdir(UNIT_DIRECTORY, { recursive: true });
   const paths = all.sort().filter((path) => ownerOf(path) === packageName);
   const units = paths.filter((path) => /^[^/]+\.(service|socket|target|path|timer|slice|mount)$/.test(path));
   const enabled: string[] = [];
   for (const name of units) {
-    if (/^\[Install\]$/m.test(await readFile(join(UNIT_FOLDER, name), "utf8"))) enabled.push(name);
+    if (/^\[Install\]$/m.test(await readFile(join(UNIT_DIRECTORY, name), "utf8"))) enabled.push(name);
   }
   return {
     entries: [...units, ...paths.filter(isDropIn)],

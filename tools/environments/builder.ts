@@ -4,7 +4,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
-import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
+import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 
 export const BUILDER_SOURCES = join(REPOSITORY, "apps/environment-builder");
 export const BUILDER = join(BUILDER_SOURCES, "run");
@@ -23,7 +23,7 @@ export async function builderKey(): Promise<string> {
 /** A directory of indexed channels with the packages of the requests. Needs their channels, unless it is cached. */
 export async function buildMirror(requests: readonly object[]): Promise<string> {
   const key = keyOf(JSON.stringify(requests), await builderKey());
-  const folder = await kept(join(CACHE, "environments/mirror"), key, async (draft) => {
+  const folder = await cachedBuild(join(CACHE, "environments/mirror"), key, async (draft) => {
     const work = join(draft, "work");
     const args = ["mirror", "--work", work, "--out", join(draft, "channels")];
     for (const [index, request] of requests.entries()) {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect } from "chai";
 import { execa } from "execa";
-import { UNIT_FOLDER } from "../deb/units.ts";
+import { UNIT_DIRECTORY } from "../deb/units.ts";
 import { stageBuilder } from "./package.ts";
 
 describe("the packaged environment builder", function () {
@@ -17,7 +17,7 @@ describe("the packaged environment builder", function () {
   after(() => rm(root, { recursive: true, force: true }));
 
   it("is where its unit calls it, and solves with the system's Python", async () => {
-    const unit = await readFile(join(UNIT_FOLDER, "cluster-os-environment-builder.service"), "utf8");
+    const unit = await readFile(join(UNIT_DIRECTORY, "cluster-os-environment-builder.service"), "utf8");
     const program = join(root, /^ExecStart=(\S+)/m.exec(unit)?.[1] ?? "");
     const sha256 = "a".repeat(64);
     const record = { name: "tool", version: "1", build: "0", build_number: 0, size: 1, sha256 };

@@ -2,7 +2,7 @@
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
-import { keyOf, keyOfFiles } from "../deb/kept.ts";
+import { keyOf, keyOfFiles } from "../deb/cache.ts";
 import { BUILDER_SOURCES, builderFiles, builderKey } from "./builder.ts";
 
 /** A hash of everything that {@link stageBuilder} writes. */

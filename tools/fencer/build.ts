@@ -9,7 +9,7 @@ import { copyFile, mkdir, readdir, rename } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { execa } from "execa";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
-import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
+import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 
 const SOURCE = join(REPOSITORY, "libs/fencer/native");
 const NAME = "fencer";
@@ -24,7 +24,7 @@ const FLAGS = [
 /** The built program, now or in an earlier build. */
 export async function fencer(): Promise<string> {
   const key = keyOf(await keyOfFiles(SOURCE, import.meta.filename), process.arch);
-  const folder = await kept(join(CACHE, "fencer"), key, async (draft) => {
+  const folder = await cachedBuild(join(CACHE, "fencer"), key, async (draft) => {
     const sources = (await readdir(SOURCE)).filter((name) => name.endsWith(".c")).sort();
     const paths = sources.map((name) => join(SOURCE, name));
     await execa("gcc", [...FLAGS, "-o", join(draft, NAME), ...paths]);

@@ -10,7 +10,7 @@ import { dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { execa } from "execa";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
-import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
+import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 import { PACKAGE_NAMES } from "../deb/packages.ts";
 import { buildNodeImage, NODE_CONTEXT } from "./node.ts";
 
@@ -32,7 +32,7 @@ const paths = packages.map((name) => join(dist, name));
 const tree = (await execa(join(REPOSITORY, "tools/root-tree/build.sh"), { stderr: "inherit" })).stdout;
 const own = [NODE_CONTEXT, join(import.meta.dirname, "node.ts")];
 const key = keyOf(tree, version, await keyOfFiles(...paths, ...own));
-const directory = await kept(join(CACHE, "node-image"), key, (draft) =>
+const directory = await cachedBuild(join(CACHE, "node-image"), key, (draft) =>
   buildNodeImage({
     tree,
     packages: paths,

@@ -3,7 +3,7 @@ import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
-import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
+import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 
 /** Where nodes have the server tree, and where pods mount it. */
 export const SERVER_TREE = "/usr/lib/cluster-os/jupyter";
@@ -44,7 +44,7 @@ export async function debianRootKey(): Promise<string> {
 
 /** Needs root and the network, unless it is cached. */
 export async function debianRoot(): Promise<string> {
-  const folder = await kept(join(CACHE, "jupyter/debian"), await debianRootKey(), async (draft) => {
+  const folder = await cachedBuild(join(CACHE, "jupyter/debian"), await debianRootKey(), async (draft) => {
     const root = join(draft, "root");
     await execa(BUILDER, ["trixie", PACKAGES.join(","), root], { stdout: process.stderr, stderr: "inherit" });
     for (const path of HOST_FILES) await rm(join(root, path), { force: true });

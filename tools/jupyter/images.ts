@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { execa } from "execa";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
 import { helm } from "../deb/helm.ts";
-import { keyOf, keyOfFiles } from "../deb/kept.ts";
+import { keyOf, keyOfFiles } from "../deb/cache.ts";
 import { nodeRuntime } from "../deb/parts.ts";
 import { runtimeEntries } from "../images/debian-tree.ts";
 import { REGISTRY } from "../images/images.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
-import { keyOf } from "../deb/kept.ts";
+import { keyOf } from "../deb/cache.ts";
 import { cachedLayer, writeLayeredImage } from "./layered-image.ts";
 import { npmClosure } from "./npm-closure.ts";
 

@@ -5,7 +5,7 @@ import { copyFile, link, mkdir, mkdtemp, readFile, rm, stat, writeFile } from "n
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { execa } from "execa";
-import { kept } from "../deb/kept.ts";
+import { cachedBuild } from "../deb/cache.ts";
 import { packLayout, type Blob } from "../images/oci.ts";
 
 export interface Layer extends Blob {
@@ -36,7 +36,7 @@ export async function cachedLayer(
   key: string,
   contents: (scratch: string) => Promise<string>,
 ): Promise<Layer> {
-  const place = await kept(folder, key, async (draft) => {
+  const place = await cachedBuild(folder, key, async (draft) => {
     const scratch = join(draft, "scratch");
     await mkdir(scratch);
     const root = await contents(scratch);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { execa } from "execa";
 import { REPOSITORY } from "../deb/args.ts";
 import { bundle } from "../deb/bundle.ts";
-import { keyOf, keyOfFiles } from "../deb/kept.ts";
+import { keyOf, keyOfFiles } from "../deb/cache.ts";
 import { notebookImage, operatorImage, referencesOf } from "./images.ts";
 import { writeLayeredImage } from "./layered-image.ts";
 import { collectOwnFiles, environmentKey, stageServerTree } from "./server-tree.ts";

@@ -4,7 +4,7 @@ import { cp, glob, mkdir, readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { execa } from "execa";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
-import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
+import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 import { debianRoot, debianRootKey, PYTHON, runPython, SERVER_TREE } from "./debian.ts";
 
 const SOURCES = join(REPOSITORY, "apps/jupyter-hub-config/python");
@@ -19,18 +19,30 @@ export async function environmentKey(): Promise<string> {
 
 /** The requirements, installed and compiled. Needs root and the host's package index, unless it is cached. */
 export async function environment(): Promise<string> {
-  const folder = await kept(join(CACHE, "jupyter/environment"), await environmentKey(), async (draft) => {
-    const root = await debianRoot();
-    const wheels = join(draft, "wheels");
-    const options = ["--require-hashes", "--only-binary=:all:", "--no-deps", "--quiet"];
-    await runPython(root, [await pipOf(root), "download", ...options, "-r", REQUIREMENTS, "--dest", wheels]);
-    await mkdir(join(draft, "tree"));
-    await execa(INSTALLER, [root, wheels, join(draft, "tree"), SERVER_TREE], {
-      stdout: process.stderr,
-      stderr: "inherit",
-    });
-    await rm(wheels, { recursive: true });
-  });
+  const folder = await cachedBuild(
+    join(CACHE, "jupyter/environment"),
+    await environmentKey(),
+    async (draft) => {
+      const root = await debianRoot();
+      const wheels = join(draft, "wheels");
+      const options = ["--require-hashes", "--only-binary=:all:", "--no-deps", "--quiet"];
+      await runPython(root, [
+        await pipOf(root),
+        "download",
+        ...options,
+        "-r",
+        REQUIREMENTS,
+        "--dest",
+        wheels,
+      ]);
+      await mkdir(join(draft, "tree"));
+      await execa(INSTALLER, [root, wheels, join(draft, "tree"), SERVER_TREE], {
+        stdout: process.stderr,
+        stderr: "inherit",
+      });
+      await rm(wheels, { recursive: true });
+    },
+  );
   return join(folder, "tree");
 }
 

@@ -11,7 +11,7 @@ import { createRequire } from "node:module";
 import { dirname, join, resolve } from "node:path";
 import { execa } from "execa";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
-import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
+import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 
 const SOURCE = join(REPOSITORY, "libs/node-wireguard");
 const NAME = "netlink.node";
@@ -24,7 +24,7 @@ export async function nodeWireguard(): Promise<string> {
   const sources = [join(SOURCE, "binding.gyp"), join(SOURCE, "native"), import.meta.filename];
   const api = join(headers, "include/node/node_api.h");
   const key = keyOf(await keyOfFiles(...sources, api), process.arch);
-  const folder = await kept(join(CACHE, "node-wireguard"), key, async (draft) => {
+  const folder = await cachedBuild(join(CACHE, "node-wireguard"), key, async (draft) => {
     const work = join(draft, "build");
     for (const name of ["binding.gyp", "native"])
       await cp(join(SOURCE, name), join(work, name), { recursive: true });

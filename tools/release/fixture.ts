@@ -36,7 +36,7 @@ const shell = (cwd: string, script: string, ...args: string[]): Promise<unknown>
   });
 
 /** Creates a checkout with all outputs in dist/, the same packages in current/, and the images' root in system/. */
-export async function makeCheckout(checkout: string): Promise<void> {
+export async function createCheckout(checkout: string): Promise<void> {
   writeFiles(checkout, {
     "package.json": '{ "version": "1.2.3" }',
     "package-lock.json": readFileSync(join(REPOSITORY, "package-lock.json")),
@@ -63,16 +63,16 @@ export async function makeCheckout(checkout: string): Promise<void> {
   );
 
   mkdirSync(join(checkout, "dist"));
-  for (const name of PACKAGES) await makePackage(checkout, name, "first");
+  for (const name of PACKAGES) await createPackage(checkout, name, "first");
   await shell(
     checkout,
     'dpkg --root="$PWD/system" --log=/dev/null --force-not-root,bad-path --install dist/*.deb',
   );
-  await Promise.all([makeDisk(checkout), makeStick(checkout), makeIso(checkout)]);
+  await Promise.all([createDisk(checkout), createUsbImage(checkout), createIso(checkout)]);
 }
 
 /** Builds a package into dist/ and current/. */
-export async function makePackage(checkout: string, name: string, content: string): Promise<void> {
+export async function createPackage(checkout: string, name: string, content: string): Promise<void> {
   writeFiles(join(checkout, "stage", name), {
     "DEBIAN/control": `Package: ${name}\nVersion: 1.2.3\nArchitecture: amd64\nMaintainer: m\nDescription: d\n`,
     [`usr/share/${name}/file`]: content,
@@ -95,7 +95,7 @@ async function withSystem(
   rmSync(work, { recursive: true });
 }
 
-export function makeDisk(checkout: string, changes: Files = {}): Promise<void> {
+export function createDisk(checkout: string, changes: Files = {}): Promise<void> {
   const script = `truncate --size=10M disk
     echo 'start=1MiB, size=8MiB, type=4F68BCE3-E8CD-4DB1-96E7-FBCAF984B709' | sfdisk --label gpt --no-reread --no-tell-kernel disk
     mkfs.ext4 -F -E offset=1048576 -d system disk 8M
@@ -104,7 +104,7 @@ export function makeDisk(checkout: string, changes: Files = {}): Promise<void> {
   return withSystem(checkout, changes, (work) => shell(work, script));
 }
 
-export function makeStick(checkout: string, settings: Files = {}, changes: Files = {}): Promise<void> {
+export function createUsbImage(checkout: string, settings: Files = {}, changes: Files = {}): Promise<void> {
   const script = `truncate --size=5M disk
     printf 'start=1MiB, size=2MiB, type=c\\nstart=3MiB, type=ef\\n' | sfdisk --no-reread --no-tell-kernel disk
     mkfs.vfat --offset 2048 disk 2048 && mcopy -s -i disk@@1M settings/* ::/
@@ -113,7 +113,7 @@ export function makeStick(checkout: string, settings: Files = {}, changes: Files
   return createInstaller(checkout, { "README.txt": "", ...settings }, changes, script);
 }
 
-export function makeIso(checkout: string, settings: Files = {}): Promise<void> {
+export function createIso(checkout: string, settings: Files = {}): Promise<void> {
   const script = "mv live settings; xorriso -as mkisofs -r -J -o ../dist/cluster-os-installer.iso settings";
   return createInstaller(checkout, settings, {}, script);
 }

@@ -15,9 +15,9 @@ export interface Input {
 
 export const QCOW2: Input = { file: "cluster-os-node.qcow2", command: "make image" };
 export const RAW: Input = { file: "cluster-os-node.raw.gz", command: "make image" };
-export const STICK: Input = { file: "cluster-os-usb.img.gz", command: "make usb" };
+export const USB_IMAGE: Input = { file: "cluster-os-usb.img.gz", command: "make usb" };
 export const ISO: Input = { file: "cluster-os-installer.iso", command: "make usb" };
-export const MEDIA = [QCOW2, RAW, STICK, ISO];
+export const MEDIA = [QCOW2, RAW, USB_IMAGE, ISO];
 
 /** Built only if the k3s binary is provided, and not installed in the images. */
 export const OPTIONAL_PACKAGE = "cluster-os-k3s";

@@ -50,7 +50,7 @@ export async function openDisk(compressed: string, qcow2: string, scratch: strin
   return { system };
 }
 
-export async function openStick(compressed: string, scratch: string): Promise<Medium> {
+export async function openUsbImage(compressed: string, scratch: string): Promise<Medium> {
   const [first, second] = await partitionsOf(await decompress(compressed, scratch));
   if (first === undefined || second === undefined) throw new ReleaseError("does not have two partitions.");
   const settings = join(scratch, "settings");

@@ -6,11 +6,11 @@ import { expect } from "chai";
 import { execa } from "execa";
 import { ReleaseError } from "./error.ts";
 import {
-  makeCheckout,
-  makeDisk,
-  makeIso,
-  makePackage,
-  makeStick,
+  createCheckout,
+  createDisk,
+  createIso,
+  createPackage,
+  createUsbImage,
   PACKAGES,
   TEMPLATE,
   writeFiles,
@@ -43,7 +43,7 @@ describe("a release", function () {
   before(async () => {
     directory = mkdtempSync(join(tmpdir(), "cluster-os-release-"));
     checkout = join(directory, "a checkout");
-    await makeCheckout(join(directory, "built"));
+    await createCheckout(join(directory, "built"));
   });
   beforeEach(() => {
     rmSync(checkout, { recursive: true, force: true });
@@ -148,7 +148,7 @@ describe("a release", function () {
     ],
     [
       "an image with an older build of a package",
-      () => makePackage(checkout, "cluster-os-slurm", "second"),
+      () => createPackage(checkout, "cluster-os-slurm", "second"),
       /is stale: its \/usr\/share\/cluster-os-slurm\/file/,
     ],
     [
@@ -158,17 +158,17 @@ describe("a release", function () {
     ],
     [
       "a USB image with a join key in UTF-16",
-      () => makeStick(checkout, { "cluster-os.yaml": Buffer.from(`\uFEFF${WITH_KEY}`, "utf16le") }),
+      () => createUsbImage(checkout, { "cluster-os.yaml": Buffer.from(`\uFEFF${WITH_KEY}`, "utf16le") }),
       /usb.img.gz contains a join key.*make usb/,
     ],
     [
       "a USB image with a join key in its system",
-      () => makeStick(checkout, {}, { "etc/cluster-os/cluster-os.yaml": WITH_KEY }),
+      () => createUsbImage(checkout, {}, { "etc/cluster-os/cluster-os.yaml": WITH_KEY }),
       /usb.img.gz contains a join key/,
     ],
     [
       "a USB image with logs",
-      () => makeStick(checkout, { "logs/install.log": "x" }),
+      () => createUsbImage(checkout, { "logs/install.log": "x" }),
       /contains logs\/install.log/,
     ],
     [
@@ -178,17 +178,17 @@ describe("a release", function () {
     ],
     [
       "an ISO built with CONFIG",
-      () => makeIso(checkout, { "cluster-os.yaml": "wifi: { ssid: home, password: private }\n" }),
+      () => createIso(checkout, { "cluster-os.yaml": "wifi: { ssid: home, password: private }\n" }),
       /iso has a cluster-os.yaml .* built with CONFIG/,
     ],
     [
       "a disk image with a join key",
-      () => makeDisk(checkout, { "etc/cluster-os/cluster-os.yaml": WITH_KEY }),
+      () => createDisk(checkout, { "etc/cluster-os/cluster-os.yaml": WITH_KEY }),
       /raw.gz contains a join key.*make image/,
     ],
     [
       "a disk image with a node's identity",
-      () => makeDisk(checkout, { "var/lib/cluster-os/identity": "secret" }),
+      () => createDisk(checkout, { "var/lib/cluster-os/identity": "secret" }),
       /contains \/var\/lib\/cluster-os\/identity/,
     ],
     [

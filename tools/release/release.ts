@@ -7,10 +7,10 @@ import type { LockedPackages } from "./components.ts";
 import { downloadDebianUpdates } from "./debian-updates.ts";
 import { ReleaseError } from "./error.ts";
 import { digestOf, filesBelow } from "./files.ts";
-import { ISO, MEDIA, OPTIONAL_PACKAGE, packageInputs, QCOW2, RAW, STICK } from "./inputs.ts";
+import { ISO, MEDIA, OPTIONAL_PACKAGE, packageInputs, QCOW2, RAW, USB_IMAGE } from "./inputs.ts";
 import { requireNewerThanRecipes, requirePresent, type Input } from "./inputs.ts";
 import { inspect } from "./inspect.ts";
-import { openDisk, openIso, openStick, type Medium } from "./media.ts";
+import { openDisk, openIso, openUsbImage, type Medium } from "./media.ts";
 import { readPackage, type PackageContents } from "./package.ts";
 import { renderSbom, type Artifact } from "./sbom.ts";
 import { CHECKSUMS, sign } from "./sign.ts";
@@ -161,7 +161,7 @@ async function checkMedia(
         throw new ReleaseError(`dist/${file} ${problemOf(cause)} Rebuild it with: ${command}`, { cause });
       }
     });
-  const usb = await check(STICK, openStick);
+  const usb = await check(USB_IMAGE, openUsbImage);
   const iso = await check(ISO, openIso);
   const raw = await check(RAW, (file, scratch) => openDisk(file, join(draft, QCOW2.file), scratch));
   return [usb, iso, raw, { ...raw, name: QCOW2.file }];

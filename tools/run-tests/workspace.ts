@@ -14,7 +14,7 @@ export const toolEnv = {
 export interface Project {
   readonly name: string;
   /** Relative to the root. */
-  readonly folder: string;
+  readonly directory: string;
   /** What Nx can run in it. */
   readonly targets: Readonly<Record<string, { readonly outputs?: readonly string[] }>>;
 }
@@ -33,13 +33,13 @@ export async function listProjects(): Promise<readonly Project[]> {
   const { nodes } = (JSON.parse(stdout) as Graph).graph;
   return Object.entries(nodes).map(([name, { data }]) => ({
     name,
-    folder: data.root,
+    directory: data.root,
     targets: data.targets,
   }));
 }
 
 /** Where tools/test/reporter.cjs leaves a target's counts: the target's output of such a name, or the default file. */
-export function resultsFile({ folder, targets }: Project, target: string): string {
+export function resultsFile({ directory: folder, targets }: Project, target: string): string {
   const output = targets[target]?.outputs?.find((path) => path.endsWith("-results.json"));
   return join(root, (output ?? "{projectRoot}/dist/test-results.json").replace("{projectRoot}", folder));
 }

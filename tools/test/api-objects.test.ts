@@ -10,7 +10,7 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
 import type { ApiServer } from "./api-server.ts";
-import { asAgent, asServer, done, startCluster } from "./cluster.ts";
+import { asAgent, asServer, requireKubectlSuccess, startCluster } from "./cluster.ts";
 
 const KEY_A = `ed25519:${"a".repeat(64)}`;
 const KEY_B = `ed25519:${"b".repeat(64)}`;
@@ -67,9 +67,13 @@ describe("objects of libs/api on a real API server", function () {
   it("a former SLURM controller's next report removes its old fields, including an empty list", async () => {
     const controller = { epoch: 1, running: true, jobs: { running: 0, pending: 0 }, drains: [] };
     const agent = asAgent("n-b");
-    done(await applyStatus("n-b", { slurm: { controller } }, agent, "cluster-os-node-agent"));
+    requireKubectlSuccess(
+      await applyStatus("n-b", { slurm: { controller } }, agent, "cluster-os-node-agent"),
+    );
     const after = { epoch: 2, running: false };
-    done(await applyStatus("n-b", { slurm: { controller: after } }, agent, "cluster-os-node-agent"));
+    requireKubectlSuccess(
+      await applyStatus("n-b", { slurm: { controller: after } }, agent, "cluster-os-node-agent"),
+    );
     const { stdout } = await api.kubectl([
       "get",
       "clusternode/n-b",
@@ -93,8 +97,10 @@ describe("objects of libs/api on a real API server", function () {
       versions: { clusterOs: "0.1.0", kernel: "6.12.0" },
       conditions: [condition("MeshConnected")],
     };
-    done(await applyStatus("n-a", status, asAgent("n-a"), "cluster-os-node-agent"));
-    done(await applyStatus("n-a", { conditions: [condition("Ready")] }, asServer, "cluster-os-bootstrap"));
+    requireKubectlSuccess(await applyStatus("n-a", status, asAgent("n-a"), "cluster-os-node-agent"));
+    requireKubectlSuccess(
+      await applyStatus("n-a", { conditions: [condition("Ready")] }, asServer, "cluster-os-bootstrap"),
+    );
     const table = (await api.kubectl(["get", "cn", "n-a"])).stdout
       .split("\n")
       .map((line) => line.trim().split(/ {2,}/));
@@ -113,7 +119,7 @@ describe("objects of libs/api on a real API server", function () {
   });
 
   it("two field managers each own their condition", async () => {
-    done(
+    requireKubectlSuccess(
       await applyStatus(
         "n-a",
         { nodeID: KEY_A, conditions: [condition("MeshConnected", "False")] },
@@ -157,7 +163,7 @@ describe("objects of libs/api on a real API server", function () {
       "cluster-os-node-agent",
     );
     expect(takeover.stderr).to.contain("node-agent may not write the condition Ready");
-    done(
+    requireKubectlSuccess(
       await applyStatus(
         "n-b",
         { conditions: [condition("MeshConnected")] },
@@ -181,9 +187,9 @@ describe("objects of libs/api on a real API server", function () {
       metadata: { name: "n-a", namespace: "kube-node-lease" },
     };
     before(async () => {
-      done(await api.kubectl(["create", "-f", "-"], { input: [everything, kubelets] }));
+      requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { input: [everything, kubelets] }));
     });
-    after(async () => done(await api.kubectl(["delete", "clusterrolebinding", "too-much"])));
+    after(async () => requireKubectlSuccess(await api.kubectl(["delete", "clusterrolebinding", "too-much"])));
 
     const patch = (target: string, change: object, ...options: readonly string[]): readonly string[] => [
       ...[
@@ -413,7 +419,7 @@ describe("objects of libs/api on a real API server", function () {
       const apiVersion = "certificates.k8s.io/v1";
       const kind = "CertificateSigningRequest";
       const input = { apiVersion, kind, metadata: { name }, spec: { request, signerName: signer, usages } };
-      done(await api.kubectl(["create", "-f", "-"], { ...asServer, input }));
+      requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { ...asServer, input }));
       const approved = await api.kubectl(["certificate", "approve", name], asServer);
       expect(approved.isDone, approved.stderr).to.equal(allowed);
     });
@@ -422,7 +428,7 @@ describe("objects of libs/api on a real API server", function () {
   it("an index is allocated to one node and cannot be reassigned", async () => {
     const take = (key: string) =>
       api.kubectl(["create", "-f", "-"], { ...asServer, input: nodeIndexObject(7, key) });
-    done(await take(KEY_A));
+    requireKubectlSuccess(await take(KEY_A));
     expect((await take(KEY_B)).stderr).to.contain("already exists");
     const stolen = await api.kubectl(["apply", "--server-side", "--force-conflicts", "-f", "-"], {
       ...asServer,
@@ -440,7 +446,7 @@ describe("objects of libs/api on a real API server", function () {
 
   it("deleting a node's objects revokes its agent's permissions", async () => {
     for (const object of [...agentAccessObjects("n-b")].reverse()) {
-      done(await api.kubectl(["delete", "-f", "-"], { ...asServer, input: object }));
+      requireKubectlSuccess(await api.kubectl(["delete", "-f", "-"], { ...asServer, input: object }));
     }
     await waitFor(
       async () =>

@@ -2,7 +2,7 @@ import { CLUSTER_CONFIGURATION_DEFAULTS, clusterConfigurationObject, settingsOfF
 import { INVALID_CONFIGURATIONS, OPEN_PORT_ENTRIES } from "@cluster-os/api/testing";
 import { expect } from "chai";
 import type { ApiServer } from "./api-server.ts";
-import { asAgent, asServer, done, startCluster } from "./cluster.ts";
+import { asAgent, asServer, requireKubectlSuccess, startCluster } from "./cluster.ts";
 
 describe("ClusterConfiguration on a real API server", function () {
   this.timeout(180_000);
@@ -73,7 +73,7 @@ describe("ClusterConfiguration on a real API server", function () {
 
   it("a server's bootstrap creates it once and reports its status, which kubectl get shows", async () => {
     const input = clusterConfigurationObject(settingsOfFile({ maxServers: 3 }));
-    done(await api.kubectl(["create", "-f", "-"], { ...asServer, input }));
+    requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { ...asServer, input }));
     const again = await api.kubectl(["create", "-f", "-"], { ...asServer, input });
     expect(again.stderr).to.contain("already exists");
     const condition = (type: string, message: string) => ({
@@ -88,7 +88,7 @@ describe("ClusterConfiguration on a real API server", function () {
       conditions: [condition("Ready", ""), condition("ServersSettled", "the right machines serve")],
     };
     const flags = ["--server-side", "--subresource=status", "-f", "-"];
-    done(
+    requireKubectlSuccess(
       await api.kubectl(["apply", ...flags], { ...asServer, input: { ...input, spec: undefined, status } }),
     );
     const lines = (await api.kubectl(["get", "cc", "-o", "wide"])).stdout.split("\n");

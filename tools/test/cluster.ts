@@ -22,7 +22,7 @@ export const asServer = { user: serverUser("n-server"), groups: [SERVERS_GROUP] 
 export const asAgent = (node: string) => ({ user: agentUser(node), groups: [AGENTS_GROUP] });
 
 /** Throws kubectl's error output if it failed. */
-export function done({ isDone, stderr }: KubectlResult): void {
+export function requireKubectlSuccess({ isDone, stderr }: KubectlResult): void {
   if (!isDone) throw new Error(`kubectl: ${stderr}`);
 }
 
@@ -39,7 +39,9 @@ export async function startCluster(
   const api = await startApiServer(found.path);
   try {
     const { objects } = await renderManifests({ version: "0.0.0", image: "registry.local/operators:test" });
-    done(await api.kubectl(["apply", "--server-side", "-f", "-"], { input: [...baseObjects(), ...objects] }));
+    requireKubectlSuccess(
+      await api.kubectl(["apply", "--server-side", "-f", "-"], { input: [...baseObjects(), ...objects] }),
+    );
     await waitFor(
       async () => (await api.kubectl(["get", "clusternodes,slurmclusters,clusterconfigurations"])).isDone,
       {
@@ -49,7 +51,7 @@ export async function startCluster(
     );
     for (const node of nodes) {
       for (const input of [clusterNodeObject(node), nodeLeaseObject(node), ...agentAccessObjects(node)])
-        done(await api.kubectl(["create", "-f", "-"], { ...asServer, input }));
+        requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { ...asServer, input }));
     }
     return api;
   } catch (error) {
@@ -88,3 +90,8 @@ export async function connectAs(
     await rm(directory, { recursive: true });
   }
 }
+
+export {
+  /** @deprecated Use `requireKubectlSuccess`. */
+  requireKubectlSuccess as done,
+};

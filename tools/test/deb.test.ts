@@ -5,7 +5,7 @@ import { join, matchesGlob } from "node:path";
 import { expect } from "chai";
 import { parse, REPOSITORY } from "../deb/args.ts";
 import { deliver, fill, pack } from "../deb/dpkg.ts";
-import { kept, keyOf, keyOfFiles } from "../deb/kept.ts";
+import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 import { ALL_PACKAGES, PACKAGE_NAMES } from "../deb/packages.ts";
 import { ownerOf, programsCalled, unitsOf } from "../deb/units.ts";
 
@@ -222,13 +222,13 @@ describe("deb: the content-addressed cache", () => {
       builds += 1;
       await writeFile(join(draft, "result"), String(builds));
     };
-    for (const key of [keyOf("a"), keyOf("a"), keyOf("b")]) await kept(directory, key, build);
+    for (const key of [keyOf("a"), keyOf("a"), keyOf("b")]) await cachedBuild(directory, key, build);
     expect(await readFile(join(directory, keyOf("a"), "result"), "utf8")).to.equal("1");
     expect(builds).to.equal(2);
   });
 
   it("leaves nothing after a failed build", async () => {
-    const attempt = kept(directory, keyOf("a"), () => Promise.reject(new Error("no space")));
+    const attempt = cachedBuild(directory, keyOf("a"), () => Promise.reject(new Error("no space")));
     expect(String(await attempt.catch((error: unknown) => error))).to.include("no space");
     expect(await readdir(directory)).to.deep.equal([]);
   });

@@ -15,7 +15,7 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
 import type { ApiServer, KubectlResult } from "./api-server.ts";
-import { asAgent, asServer, done, startCluster } from "./cluster.ts";
+import { asAgent, asServer, requireKubectlSuccess, startCluster } from "./cluster.ts";
 
 const kubelet = (node: string) => ({ user: kubeletUser(node), groups: ["system:nodes"] });
 const revocationOf = (nodeName: string) =>
@@ -46,8 +46,10 @@ describe("revocation on a real API server", function () {
       roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "cluster-admin" },
       subjects: [{ apiGroup: "rbac.authorization.k8s.io", kind: "Group", name: "system:nodes" }],
     };
-    done(await api.kubectl(["create", "-f", "-"], { input: kubelets }));
-    done(await api.kubectl(["create", "-f", "-"], { ...asServer, input: revocationOf("n-gone") }));
+    requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { input: kubelets }));
+    requireKubectlSuccess(
+      await api.kubectl(["create", "-f", "-"], { ...asServer, input: revocationOf("n-gone") }),
+    );
     // The API server enforces policies and their parameter objects shortly after they are created.
     await waitFor(async () => register("n-gone").then(({ stderr }) => stderr.includes("is revoked")), {
       what: "the policy to take effect",
@@ -98,32 +100,34 @@ describe("revocation on a real API server", function () {
   });
 
   it("does not affect other kubelets", async () => {
-    done(await register("n-stays"));
-    done(await renew("n-stays"));
+    requireKubectlSuccess(await register("n-stays"));
+    requireKubectlSuccess(await renew("n-stays"));
   });
 
   it("rejects a revoked server, although its certificate is in the servers' group", async () => {
-    done(await api.kubectl(["create", "-f", "-"], { ...asServer, input: revocationOf("n-other") }));
+    requireKubectlSuccess(
+      await api.kubectl(["create", "-f", "-"], { ...asServer, input: revocationOf("n-other") }),
+    );
     const revokeAs = (user: string) =>
       dryRun(["create", "-f", "-"], { user, groups: [SERVERS_GROUP] }, revocationOf("n-third"));
     await waitFor(
       async () => (await revokeAs(serverUser("n-other"))).stderr.includes("this node is revoked"),
       { what: "the policy to take effect", timeoutMs: 30_000, everyMs: 200 },
     );
-    done(await revokeAs(serverUser("n-server")));
+    requireKubectlSuccess(await revokeAs(serverUser("n-server")));
   });
 
   it("lets a server remove a node-agent's permissions", async () => {
     const reads = (node: string) => api.kubectl(["get", "clusternode", node], asAgent(node));
-    done(await reads("n-gone"));
+    requireKubectlSuccess(await reads("n-gone"));
     const objects = [...agentAccessObjects("n-gone")].reverse();
     for (const { kind, metadata } of [...objects, nodeLeaseObject("n-gone")]) {
       const where = metadata.namespace === undefined ? [] : ["-n", metadata.namespace];
-      done(await api.kubectl(["delete", kind, metadata.name, ...where], asServer));
+      requireKubectlSuccess(await api.kubectl(["delete", kind, metadata.name, ...where], asServer));
     }
     expect((await reads("n-gone")).isDone).to.equal(false);
-    done(await reads("n-stays"));
-    done(await api.kubectl(["delete", "clusternode", "n-gone", "--wait=false"], asServer));
+    requireKubectlSuccess(await reads("n-stays"));
+    requireKubectlSuccess(await api.kubectl(["delete", "clusternode", "n-gone", "--wait=false"], asServer));
   });
 
   it("is recorded once, and cannot be changed or deleted", async () => {
@@ -138,7 +142,7 @@ describe("revocation on a real API server", function () {
 
   it("is logged in audit entries that cannot be changed or deleted", async () => {
     const entry = auditObject(1, Uint8Array.of(1, 2, 3), "a test");
-    done(await api.kubectl(["create", "-f", "-"], { ...asServer, input: entry }));
+    requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { ...asServer, input: entry }));
     const target = [`configmap/${entry.metadata.name}`, "-n", NAMESPACE];
     const change = ["patch", ...target, "--type=merge", '--patch={"data":{"record":"AAAA"}}'];
     expect((await api.kubectl(change)).stderr).to.contain("immutable");
@@ -148,7 +152,7 @@ describe("revocation on a real API server", function () {
     ])
       expect((await api.kubectl(args, asServer)).stderr).to.contain("are permanent");
     const key = joinKeyObject({ sequence: 1, key: new Uint8Array(32), retired: [], createdAt: 0 });
-    done(await api.kubectl(["create", "-f", "-"], { ...asServer, input: key }));
+    requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { ...asServer, input: key }));
     const read = ["get", "secrets", "-n", NAMESPACE];
     expect((await api.kubectl(read, asAgent("n-stays"))).isDone).to.equal(false);
   });
@@ -165,17 +169,17 @@ describe("revocation on a real API server", function () {
         name,
       })),
     };
-    done(await api.kubectl(["create", "-f", "-"], { input: role }));
+    requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { input: role }));
     const byAgent = await dryRun(admission("Revoked"), asAgent("n-stays"));
     expect(byAgent.stderr).to.contain("a node-agent may write only the status");
     const byOperator = await dryRun(admission("Revoked"), { user: OPERATOR_USER, groups: [] });
     expect(byOperator.stderr).to.contain("clusternode-operator may not change a ClusterNode's spec");
-    done(await api.kubectl(["delete", "clusterrolebinding", "too-much"]));
+    requireKubectlSuccess(await api.kubectl(["delete", "clusterrolebinding", "too-much"]));
   });
 
   it("through the spec cannot be undone", async () => {
-    done(await api.kubectl(admission("Approved")));
-    done(await api.kubectl(admission("Revoked")));
+    requireKubectlSuccess(await api.kubectl(admission("Approved")));
+    requireKubectlSuccess(await api.kubectl(admission("Revoked")));
     for (const value of ["Approved", null])
       expect((await api.kubectl(admission(value))).stderr).to.contain("a revocation is never taken back");
     expect((await api.kubectl(admission("Maybe"))).stderr).to.contain("Unsupported value");

@@ -15,7 +15,7 @@ import { INVALID_SPECS } from "@cluster-os/api/testing";
 import { expect } from "chai";
 import { parse } from "yaml";
 import type { ApiServer } from "./api-server.ts";
-import { asAgent, done, startCluster } from "./cluster.ts";
+import { asAgent, requireKubectlSuccess, startCluster } from "./cluster.ts";
 
 const slurmCluster = (spec: object, name = SLURM_CLUSTER_NAME) => ({
   apiVersion: SLURM_CLUSTER_API_VERSION,
@@ -41,7 +41,7 @@ describe("SlurmCluster on a real API server", function () {
 
   async function apply(input: unknown): Promise<string> {
     const result = await api.kubectl(["apply", "--server-side", "-f", "-"], { input });
-    done(result);
+    requireKubectlSuccess(result);
     return result.stdout;
   }
 

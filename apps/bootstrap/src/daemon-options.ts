@@ -7,9 +7,9 @@ import type { LinkDriver } from "@cluster-os/mesh/drivers";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 import type { ClusterSettings } from "./cluster-settings.ts";
 import type { FirewallEvents } from "./firewall/events.ts";
-import type { FirewallFacts } from "./firewall/firewall-wish.ts";
+import type { FirewallFacts } from "./firewall/desired-firewall.ts";
 import type { HostNames } from "./host/host-name.ts";
-import type { MachineCapabilities } from "./host/machine.ts";
+import type { HostCapabilities } from "./host/inventory.ts";
 import type { MeshInterface } from "./mesh/interface.ts";
 import type { Settings } from "./settings.ts";
 import type { Steps } from "./steps.ts";
@@ -22,9 +22,9 @@ export interface DaemonOptions {
   /** The cluster-wide settings. */
   readonly clusterSettings: ClusterSettings;
   readonly keys: NodeKeys;
-  readonly capabilities: MachineCapabilities;
+  readonly capabilities: HostCapabilities;
   readonly version: string;
-  readonly names: Pick<HostNames, "keep">;
+  readonly names: Pick<HostNames, "reconcile">;
   readonly mesh: MeshInterface;
   readonly link: LinkDriver;
   /** Sends a packet to each mesh address. */

@@ -1,7 +1,7 @@
 import { LOCAL_API } from "@cluster-os/api";
 import { Loop } from "@cluster-os/reconcile/drivers";
 import type { DaemonOptions } from "./daemon-options.ts";
-import { serveLocalApi, type LocalApiAnswers } from "./local-api/server.ts";
+import { serveLocalApi, type LocalApiHandlers } from "./local-api/server.ts";
 import { mergeHandlers, type Module } from "./module.ts";
 import { createModules } from "./modules.ts";
 import { PeerApiClient } from "./peer-api/client.ts";
@@ -34,16 +34,20 @@ export async function startDaemon(options: DaemonOptions): Promise<AsyncDisposab
   for (const spec of modules.flatMap((module) => module.loops ?? []))
     loops.push(new Loop({ ...spec, clock, rng, logger: logger.child({ part: spec.name }) }, stopping.signal));
   resources.use(
-    await serveLocalApi({ sockets: settings.sockets, answers, logger: logger.child({ part: "local-api" }) }),
+    await serveLocalApi({
+      sockets: settings.sockets,
+      handlers: answers,
+      logger: logger.child({ part: "local-api" }),
+    }),
   );
   for (const module of modules) module.onStarted?.();
   await runtime.wake();
   return resources.move();
 }
 
-function routesOf(modules: readonly Module[]): LocalApiAnswers {
+function routesOf(modules: readonly Module[]): LocalApiHandlers {
   const routes = mergeHandlers(modules.map((module) => module.routes));
   const missing = Object.keys(LOCAL_API).filter((name) => !(name in routes));
   if (missing.length > 0) throw new Error(`no module handles ${missing.join(", ")}`);
-  return routes as LocalApiAnswers;
+  return routes as LocalApiHandlers;
 }

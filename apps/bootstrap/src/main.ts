@@ -15,7 +15,7 @@ import { systemUnits } from "@cluster-os/host";
 import { agreementKeyFromPrivate, nodeName } from "@cluster-os/identity";
 import { KeyFileError, loadOrCreateKeys } from "@cluster-os/identity/drivers";
 import { NoDistributionError } from "@cluster-os/kubernetes";
-import { linuxHost, openDistribution, patientHost, witnessedHost } from "@cluster-os/kubernetes/drivers";
+import { linuxHost, openDistribution, scaleHostTimeouts, observedHost } from "@cluster-os/kubernetes/drivers";
 import { IpLink, nudge, ping, readInsideInterfaces, UserspaceWireGuard } from "@cluster-os/mesh/drivers";
 import { kernelHasWireGuard, KernelWireGuard } from "@cluster-os/node-wireguard";
 import { CHANGE_FIELD, describeError, NewerFormatError, type Logger } from "@cluster-os/std";
@@ -28,7 +28,7 @@ import {
   systemClock,
   systemRng,
 } from "@cluster-os/std/drivers";
-import { ChronyOfHost } from "@cluster-os/time/drivers";
+import { HostChrony } from "@cluster-os/time/drivers";
 import packageJson from "../package.json" with { type: "json" };
 import { API_ACCESS_UNIT } from "./api-access/render.ts";
 import { ClusterSettings } from "./cluster-settings.ts";
@@ -37,7 +37,7 @@ import { firewallEvents } from "./firewall/events.ts";
 import { closeFrontDoor, readFrontDoorPorts } from "./firewall/front-door.ts";
 import { readMpiPeers } from "./firewall/mpi-peers.ts";
 import { HostNames, SYSTEM_NAMES } from "./host/host-name.ts";
-import { readCapabilities } from "./host/machine.ts";
+import { readCapabilities } from "./host/inventory.ts";
 import { MESH_INTERFACE, openMeshInterface } from "./mesh/interface.ts";
 import { AGENT_UNIT, SYSTEM_SETTINGS as settings } from "./settings.ts";
 import { Steps } from "./steps.ts";
@@ -52,10 +52,10 @@ async function main(): Promise<void> {
   await checkStateDirectory("/var/lib/cluster-os");
   const config = await readConfig();
   const logger = createLogger({ level: config.logLevel ?? "info" });
-  const keys = await loadOrCreateKeys(settings.identityFolder, systemRng);
+  const keys = await loadOrCreateKeys(settings.identityDirectory, systemRng);
   const name = nodeName(keys.identity.nodeId);
   const names = new HostNames(SYSTEM_NAMES, name, logger.child({ part: "names" }));
-  await names.keepHostName();
+  await names.reconcileHostName();
   steps.reach("identity");
   const version = (await readPackageVersion(import.meta.dirname)) ?? packageJson.version;
   logger.info("bootstrap started", {
@@ -92,7 +92,7 @@ async function main(): Promise<void> {
     link,
     nudge,
     ping,
-    chrony: new ChronyOfHost(),
+    chrony: new HostChrony(),
     firewall: {
       driver: new Nftables(),
       readFacts: async () => ({ ssh: await readSshFacts(), insideInterfaces: readInsideInterfaces() }),
@@ -107,7 +107,7 @@ async function main(): Promise<void> {
       setImmediate(() => (hasLeft ? stopDeparted(daemon, names, logger) : stop(daemon, 1))),
     onDissolution: () => setImmediate(() => stop(daemon, 0)),
     distribution: await openDistribution(config.kubernetes, {
-      host: witnessedHost(patientHost(linuxHost, config.patience ?? 1), (change) =>
+      host: observedHost(scaleHostTimeouts(linuxHost, config.patience ?? 1), (change) =>
         logger.info("changing Kubernetes on this node", { [CHANGE_FIELD]: "kubernetes", change }),
       ),
       units: systemUnits,
@@ -148,7 +148,7 @@ function stopOnSignal(daemon: AsyncDisposable, logger: Logger): void {
 /** The mesh is gone, so the node's own name returns to the loopback address. */
 function stopDeparted(daemon: AsyncDisposable, names: HostNames, logger: Logger): void {
   void names
-    .keep([])
+    .reconcile([])
     .catch((error: unknown) =>
       logger.warn("could not remove the node names", { error: describeError(error) }),
     )

@@ -3,7 +3,7 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Trigger } from "@cluster-os/reconcile";
 import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import type { DaemonOptions } from "./daemon-options.ts";
-import type { LocalApiAnswers } from "./local-api/server.ts";
+import type { LocalApiHandlers } from "./local-api/server.ts";
 import type { PeerApiClient } from "./peer-api/client.ts";
 import type { PeerHandler } from "./peer-api/protocol.ts";
 import type { OuterEffect } from "./protocol/driver.ts";
@@ -16,7 +16,7 @@ export interface Module {
   /** Handlers for requests from other members, by topic. */
   readonly peerHandlers?: Readonly<Record<string, PeerHandler>>;
   /** Handlers for the local API, by endpoint. */
-  readonly routes?: Partial<LocalApiAnswers>;
+  readonly routes?: Partial<LocalApiHandlers>;
   /** Receives the protocol's events. It must not block or throw. */
   onEffect?(effect: OuterEffect): void;
   /** Called once, when the loops run and the local API listens. */

@@ -6,23 +6,23 @@ export const AGENT_UNIT = "cluster-os-node-agent.service";
 export interface Settings {
   /** The config file, written by an administrator or by the USB installer. */
   readonly configPath: string;
-  readonly identityFolder: string;
+  readonly identityDirectory: string;
   /** The protocol's state: the genesis record, admissions, gossip keys and Paxos promises. */
   readonly protocolStatePath: string;
   /** The cached spec of the last ClusterConfiguration that was read. */
   readonly clusterConfigurationPath: string;
   /** The record of the last Kubernetes operation on this node. */
-  readonly actRecordPath: string;
+  readonly operationRecordPath: string;
   /** Exists while this node has left its cluster, and then prevents bootstrap's unit from starting. */
   readonly departurePath: string;
   /** Encrypted etcd snapshots. */
-  readonly snapshotsFolder: string;
+  readonly snapshotsDirectory: string;
   /** node-agent's replicas of SLURM's state. */
-  readonly replicasFolder: string;
+  readonly replicasDirectory: string;
   /** Archived data that is no longer used, retained for the administrator. */
-  readonly setAsideFolder: string;
+  readonly archiveDirectory: string;
   /** The package of a Kubernetes upgrade. */
-  readonly packagesFolder: string;
+  readonly packagesDirectory: string;
   /** This server's own kubeconfig. */
   readonly kubeconfigPath: string;
   /** The manifests that the package installs into the cluster. */
@@ -45,15 +45,15 @@ export function settingsUnder(roots: {
 }): Settings {
   return {
     configPath: join(roots.etc, "cluster-os.yaml"),
-    identityFolder: join(roots.state, "identity"),
+    identityDirectory: join(roots.state, "identity"),
     protocolStatePath: join(roots.state, "state/protocol.cbor"),
     clusterConfigurationPath: join(roots.state, "state/cluster-configuration.json"),
-    actRecordPath: join(roots.state, "kubernetes/act.json"),
+    operationRecordPath: join(roots.state, "kubernetes/act.json"),
     departurePath: join(roots.state, "left"),
-    snapshotsFolder: join(roots.state, "snapshots"),
-    replicasFolder: join(roots.state, "replicas"),
-    setAsideFolder: join(roots.state, "set-aside"),
-    packagesFolder: join(roots.state, "packages"),
+    snapshotsDirectory: join(roots.state, "snapshots"),
+    replicasDirectory: join(roots.state, "replicas"),
+    archiveDirectory: join(roots.state, "set-aside"),
+    packagesDirectory: join(roots.state, "packages"),
     kubeconfigPath: join(roots.state, "kubernetes/bootstrap.kubeconfig"),
     manifestsPath: join(roots.lib, "manifests.json"),
     sockets: { group: join(roots.run, "bootstrap.sock"), root: join(roots.run, "root.sock") },

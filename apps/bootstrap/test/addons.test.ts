@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { SERVERS_GROUP } from "@cluster-os/api";
 import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { seededRng, silentLogger } from "@cluster-os/std";
-import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { execa } from "execa";
 import { describeLan } from "../src/addons/lan.ts";
@@ -58,7 +58,7 @@ describe("the kubelet's serving certificate", function () {
       await openssl(
         `req -x509 -newkey rsa:2048 -nodes -subj /CN=${name} -keyout ${name}.key -out ${name}.crt`,
       );
-    done(
+    requireKubectlSuccess(
       await api.kubectl([
         "create",
         "clusterrolebinding",
@@ -90,7 +90,7 @@ describe("the kubelet's serving certificate", function () {
       atob(request?.spec.request ?? ""),
     );
     const signed = JSON.stringify({ status: { certificate: btoa(stdout) } });
-    done(
+    requireKubectlSuccess(
       await api.kubectl([
         "patch",
         `csr/${request?.metadata.name}`,

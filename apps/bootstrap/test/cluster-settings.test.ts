@@ -9,9 +9,9 @@ import { FakeApiServer, NO_FAULTS } from "@cluster-os/kube/testing";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { ClusterSettings } from "../src/cluster-settings.ts";
-import { Applications } from "../src/server/admission/applications.ts";
+import { JoinRequests } from "../src/server/admission/join-requests.ts";
 import { autopilotPolicy } from "../src/server/autopilot/policy.ts";
-import { ConfigurationObject, judgeServers } from "../src/server/cluster-configuration.ts";
+import { ConfigurationObject, serversSettledCondition } from "../src/server/cluster-configuration.ts";
 import { CLUSTER_CONFIGURATIONS } from "../src/server/kube.ts";
 
 const NOW = 1_700_000_000_000;
@@ -146,8 +146,8 @@ describe("the cluster-wide settings", () => {
       const first = await server({ admission: "approve", maxServers: 3 });
       const second = await server({ admission: "open", failedServerGrace: "1s" });
       for (const { object } of [first, second]) await object.read();
-      await first.object.keep(undefined, NOW);
-      await second.object.keep(undefined, NOW);
+      await first.object.reconcile(undefined, NOW);
+      await second.object.reconcile(undefined, NOW);
       expect(await specOf()).to.deep.equal({
         ...settingsOfFile({ admission: "approve", maxServers: 3 }),
         loadBalancers: "Enabled",
@@ -161,30 +161,30 @@ describe("the cluster-wide settings", () => {
     it("after a deletion, it is recreated from the last settings and not from a config file", async () => {
       const { settings, object } = await server({ maxServers: 1 });
       await object.read();
-      await object.keep(undefined, NOW);
+      await object.reconcile(undefined, NOW);
       await kube.patch(CLUSTER_CONFIGURATIONS, ref, { spec: { servers: { maximum: 3 } } });
       await object.read();
       await kube.delete(CLUSTER_CONFIGURATIONS, ref);
       await object.read();
       expect(settings.current.servers.maximum).to.equal(3);
-      await object.keep(undefined, NOW);
+      await object.reconcile(undefined, NOW);
       expect(await specOf()).to.deep.equal(settings.current);
     });
 
     it("the leader writes the status once", async () => {
       const { object } = await server({});
       await object.read();
-      await object.keep(autopilot, NOW);
+      await object.reconcile(autopilot, NOW);
       for (const at of [NOW, NOW + 1]) {
         await object.read();
-        await object.keep(autopilot, at);
+        await object.reconcile(autopilot, at);
       }
       const { status, metadata } = await kube.get(CLUSTER_CONFIGURATIONS, ref);
       expect(status?.servers).to.deep.equal({ wanted: 3, answering: 3 });
       const conditions = status?.conditions?.map(({ type, status: is, reason }) => `${type} ${is} ${reason}`);
       expect(conditions).to.deep.equal(["Ready True Followed", "ServersSettled True Settled"]);
       await object.read();
-      await object.keep(autopilot, NOW + 2);
+      await object.reconcile(autopilot, NOW + 2);
       expect((await kube.get(CLUSTER_CONFIGURATIONS, ref)).metadata.resourceVersion).to.equal(
         metadata.resourceVersion,
       );
@@ -193,10 +193,10 @@ describe("the cluster-wide settings", () => {
     it("an invalid spec is reported in the Ready condition", async () => {
       const { object } = await server({});
       await object.read();
-      await object.keep(undefined, NOW);
+      await object.reconcile(undefined, NOW);
       await kube.patch(CLUSTER_CONFIGURATIONS, ref, { spec: { servers: { maximum: 2 } } });
       await object.read();
-      await object.keep(undefined, NOW);
+      await object.reconcile(undefined, NOW);
       const { status } = await kube.get(CLUSTER_CONFIGURATIONS, ref);
       expect(status?.conditions?.[0]).to.deep.include({
         type: "Ready",
@@ -240,7 +240,7 @@ describe("autopilot's plan as a condition", () => {
   ];
   for (const { plan, pause, expected } of cases) {
     it(expected, () => {
-      const { status, reason, message } = judgeServers({ plan, pause });
+      const { status, reason, message } = serversSettledCondition({ plan, pause });
       expect(`${status} ${reason}: ${message}`).to.equal(expected);
     });
   }
@@ -249,7 +249,7 @@ describe("autopilot's plan as a condition", () => {
 describe("a join request", () => {
   const [withKey, withoutKey] = [1, 2].map((seed) => generateIdentity(seededRng(seed)).nodeId);
 
-  async function decide(requests: Applications, isOpen: boolean, admit = () => Promise.resolve()) {
+  async function decide(requests: JoinRequests, isOpen: boolean, admit = () => Promise.resolve()) {
     const calls: string[] = [];
     await requests.decide({
       isOpen,
@@ -257,13 +257,13 @@ describe("a join request", () => {
         await admit();
         calls.push(`admit ${nodeId}`);
       },
-      ask: (nodeId) => void calls.push(`ask ${nodeId}`),
+      requestApproval: (nodeId) => void calls.push(`ask ${nodeId}`),
     });
     return calls;
   }
 
-  function both(): Applications {
-    const requests = new Applications();
+  function both(): JoinRequests {
+    const requests = new JoinRequests();
     if (withKey) requests.add(withKey, true);
     if (withoutKey) requests.add(withoutKey, false);
     return requests;

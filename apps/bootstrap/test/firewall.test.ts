@@ -4,7 +4,7 @@ import type { ClusterConfigFile } from "@cluster-os/api";
 import { chooseAddressPlan } from "@cluster-os/mesh";
 import { expect } from "chai";
 import { FirewallController } from "../src/firewall/firewall-controller.ts";
-import { firewallWish, type FirewallFacts } from "../src/firewall/firewall-wish.ts";
+import { desiredFirewall, type FirewallFacts } from "../src/firewall/desired-firewall.ts";
 
 const FACTS: FirewallFacts = {
   ssh: { effective: "port 2222\n", configuration: undefined, sockets: undefined, waiting: undefined },
@@ -51,7 +51,7 @@ const rulesOf = (ruleset: Ruleset | undefined) => JSON.stringify(ruleset);
 
 describe("a node's firewall", () => {
   it("is on by default, with the configured SSH port open and the cluster's networks closed", () => {
-    const desired = firewallWish({ openPorts: ["443/tcp", "9000-9010/udp"] }, FACTS, PLAN);
+    const desired = desiredFirewall({ openPorts: ["443/tcp", "9000-9010/udp"] }, FACTS, PLAN);
     expect(desired).to.deep.include({
       mode: "on",
       sshPorts: [2222],
@@ -67,7 +67,7 @@ describe("a node's firewall", () => {
       { protocol: "tcp", first: 443, last: 443 },
       { protocol: "udp", first: 9000, last: 9010 },
     ]);
-    expect(firewallWish({ firewall: "off" }, FACTS, PLAN)).to.equal(undefined);
+    expect(desiredFirewall({ firewall: "off" }, FACTS, PLAN)).to.equal(undefined);
   });
 
   it("is written once, and then only checked", async () => {
@@ -169,7 +169,7 @@ describe("a node's firewall", () => {
     driver.failure = undefined;
     await firewall.round();
     expect(firewall.error).to.equal(undefined);
-    const desired = firewallWish({}, FACTS, PLAN);
+    const desired = desiredFirewall({}, FACTS, PLAN);
     expect(differences(driver.table, desired && planFirewall(desired))).to.deep.equal([]);
   });
 });

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
-import { firewallWish } from "../src/firewall/firewall-wish.ts";
+import { desiredFirewall } from "../src/firewall/desired-firewall.ts";
 import { readFrontDoorPorts } from "../src/firewall/front-door.ts";
 
 describe("the ports of JupyterHub's front door", () => {
@@ -18,7 +18,7 @@ describe("the ports of JupyterHub's front door", () => {
   it("come from node-agent's file", async () => {
     const ports = await portsOf(JSON.stringify({ digest: "", ports: ["443/tcp"] }));
     const ssh = { effective: undefined, configuration: undefined, sockets: undefined, waiting: undefined };
-    expect(firewallWish({}, { ssh, insideInterfaces: [] }, undefined, ports)).to.deep.include({
+    expect(desiredFirewall({}, { ssh, insideInterfaces: [] }, undefined, ports)).to.deep.include({
       openPorts: [],
       frontDoorPorts: [{ protocol: "tcp", first: 443, last: 443 }],
     });

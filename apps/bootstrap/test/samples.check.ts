@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { whyNotHere } from "@cluster-os/mesh/testing";
+import { reasonToSkip } from "@cluster-os/mesh/testing";
 import { expect } from "chai";
 
 const MINUTE_MS = 60_000;
@@ -14,32 +14,32 @@ const SAMPLES = [
   },
   {
     what: "one of five nodes is revoked: it is removed from every member list and every WireGuard device",
-    command: ["./twenty/revocation.ts", "5", "60"],
+    command: ["./multi-node/revocation.ts", "5", "60"],
     needsNamespaces: true,
   },
   {
     what: "five nodes rotate the gossip encryption key: none misses a message, and an offline node catches up",
-    command: ["./twenty/rotation.ts", "5", "3"],
+    command: ["./multi-node/rotation.ts", "5", "3"],
     needsNamespaces: true,
   },
   {
     what: "a node gets another DHCP lease: its peers reach it again before WireGuard's own keepalive",
-    command: ["./twenty/roaming.ts", "lease"],
+    command: ["./multi-node/roaming.ts", "lease"],
     needsNamespaces: true,
   },
   {
     what: "a node gets another NIC: its peers reach it again with only link-local addresses",
-    command: ["./twenty/roaming.ts", "card"],
+    command: ["./multi-node/roaming.ts", "card"],
     needsNamespaces: true,
   },
   {
     what: "the address plan avoids a late lease, an overlap is reported, and a worker follows the cluster's open ports",
-    command: ["./twenty/networks.ts"],
+    command: ["./multi-node/networks.ts"],
     needsNamespaces: true,
   },
 ] as const;
 
-const skipReason = await whyNotHere();
+const skipReason = await reasonToSkip();
 
 describe("running bootstrap processes", () => {
   for (const { what, command, needsNamespaces } of SAMPLES) {

@@ -23,7 +23,7 @@ function server(aheadMs: number | undefined, configured?: readonly string[]) {
   const state = { config: "", sources: "", isRunning: true };
   const time = new TimeController({
     self: "ed25519:9" as NodeId,
-    given: configured,
+    configuredSources: configured,
     chrony: {
       observe: () => Promise.resolve({ ...state }),
       offered: () => Promise.resolve([]),
@@ -79,7 +79,7 @@ describe("a server and the public pool", () => {
 
   it("stays ahead after an offline cluster bootstrap, and logs the offset and the remedy", async () => {
     const { world, time, hasPool } = server(undefined);
-    await time.beforeFounding(never);
+    await time.beforeBootstrap(never);
     expect(world.now).to.equal(0);
     world.aheadMs = 14 * HOUR_MS;
     for (let pass = 0; pass < 3; pass += 1) await time.round(never);
@@ -122,7 +122,7 @@ describe("bootstrapping a cluster", () => {
   for (const configured of [undefined, ["ntp.example.org"]]) {
     it(`waits until ${configured ? "timeSources" : "the pool"} has corrected the clock`, async () => {
       const { world, time, hasPool } = server(14 * HOUR_MS, configured);
-      await time.beforeFounding(never);
+      await time.beforeBootstrap(never);
       expect(world.aheadMs).to.equal(0);
       expect(hasPool()).to.equal(configured === undefined);
     });
@@ -130,7 +130,7 @@ describe("bootstrapping a cluster", () => {
 
   it("does not wait with a correct clock, or without a source", async () => {
     for (const { world, time } of [server(20), server(HOUR_MS, [])]) {
-      await time.beforeFounding(never);
+      await time.beforeBootstrap(never);
       expect(world.now).to.equal(0);
     }
   });
@@ -138,8 +138,8 @@ describe("bootstrapping a cluster", () => {
   it("waits once, and removes a pool that has not corrected the clock by then", async () => {
     const { world, time, hasPool } = server(14 * HOUR_MS);
     world.steps = false;
-    await time.beforeFounding(never);
-    await time.beforeFounding(never);
+    await time.beforeBootstrap(never);
+    await time.beforeBootstrap(never);
     expect(world.now).to.equal(30_000);
     expect(hasPool()).to.equal(false);
   });

@@ -17,7 +17,7 @@ function watchOver(offsets: (number | "unresponsive")[]) {
   const time = { now: 0 };
   const watch = new ClockWatch({
     servers: () => SERVERS,
-    ask: ({ name }) => {
+    measureOffset: ({ name }) => {
       const offset = offsets[Number(name.slice(2)) - 1];
       return typeof offset === "number" ? Promise.resolve(offset) : Promise.reject(new Error("unresponsive"));
     },
@@ -29,7 +29,7 @@ function watchOver(offsets: (number | "unresponsive")[]) {
 describe("ClockWatch", () => {
   it("allows operations that issue certificates while the clocks agree", async () => {
     const { watch } = watchOver([20, -900]);
-    expect(await watch.mayBegin(never)).to.equal(true);
+    expect(await watch.mayStart(never)).to.equal(true);
     expect(watch.isAwaited).to.equal(false);
     expect(watch.offsets).to.deep.equal([
       { name: "n-1", offsetMs: 20 },
@@ -39,7 +39,7 @@ describe("ClockWatch", () => {
 
   it("stops waiting for an unresponsive server even if the operation is cancelled", async () => {
     const { watch, time } = watchOver([20, "unresponsive"]);
-    await watch.mayBegin(never);
+    await watch.mayStart(never);
     expect(watch.isIncomplete).to.equal(true);
     time.now = 16_000;
     expect(watch.isIncomplete).to.equal(false);
@@ -48,28 +48,28 @@ describe("ClockWatch", () => {
   it("waits indefinitely while a clock is an hour off, and continues once it is set", async () => {
     const { watch, time, offsets } = watchOver([3_600_000, 3_599_000]);
     for (time.now = 0; time.now < 600_000; time.now += 60_000)
-      expect(await watch.mayBegin(never)).to.equal(false);
+      expect(await watch.mayStart(never)).to.equal(false);
     expect(watch.isAwaited).to.equal(true);
     offsets.splice(0, 2, 12, 4);
-    expect(await watch.mayBegin(never)).to.equal(true);
+    expect(await watch.mayStart(never)).to.equal(true);
     expect(watch.isAwaited).to.equal(false);
   });
 
   it("lets the clock be set before bootstrapping a cluster, but not before joining one", async () => {
     const { watch, offsets } = watchOver([3_600_000, 3_600_000]);
-    watch.onFounding(() => Promise.resolve(void offsets.fill(0)));
-    expect(await watch.mayBegin(never)).to.equal(false);
-    expect(await watch.mayBegin(never, true)).to.equal(true);
+    watch.onBootstrap(() => Promise.resolve(void offsets.fill(0)));
+    expect(await watch.mayStart(never)).to.equal(false);
+    expect(await watch.mayStart(never, true)).to.equal(true);
   });
 
   it("waits a limited time for a server that does not respond yet", async () => {
     const { watch, time } = watchOver([5, "unresponsive"]);
-    expect(await watch.mayBegin(never)).to.equal(false);
+    expect(await watch.mayStart(never)).to.equal(false);
     time.now = 14_000;
-    expect(await watch.mayBegin(never)).to.equal(false);
+    expect(await watch.mayStart(never)).to.equal(false);
     expect(watch.isIncomplete).to.equal(true);
     time.now = 16_000;
-    expect(await watch.mayBegin(never)).to.equal(true);
+    expect(await watch.mayStart(never)).to.equal(true);
     expect(watch.isIncomplete).to.equal(false);
   });
 });
@@ -100,7 +100,13 @@ describe("TimeController", () => {
       isServer: () => true,
       otherServers: () => ["10.86.0.2"],
     };
-    const time = new TimeController({ chrony, self, view, given: configured, logger: silentLogger });
+    const time = new TimeController({
+      chrony,
+      self,
+      view,
+      configuredSources: configured,
+      logger: silentLogger,
+    });
     return { chrony, view, time };
   }
 
@@ -141,7 +147,14 @@ describe("TimeController", () => {
       otherServers: () => ["10.86.0.2"],
     };
     const clocks = { offsetsMs: () => world.offsetsMs, now: () => world.now };
-    const time = new TimeController({ chrony, self, view, given: configured, clocks, logger: silentLogger });
+    const time = new TimeController({
+      chrony,
+      self,
+      view,
+      configuredSources: configured,
+      clocks,
+      logger: silentLogger,
+    });
     return { world, chrony, view, time };
   }
 

@@ -1,21 +1,21 @@
 import type { Duplex, Readable } from "node:stream";
 import type {
-  AuditAnswer,
+  AuditResponse,
   ClusterStatus,
   FirewallReport,
   JoinKeyList,
-  LeaveAnswer,
+  LeaveResponse,
   LeaveRequest,
-  RecoverAnswer,
+  RecoverResponse,
   RecoverRequest,
   MemberList,
   NodeStatus,
   PendingNodeEntry,
   ReleaseReport,
   ReleaseRequest,
-  RevokeAnswer,
+  RevokeResponse,
   RingKeyReport,
-  SupportReportAnswer,
+  SupportReportResponse,
   UpgradeReport,
   UpgradeRequest,
 } from "@cluster-os/api";
@@ -29,20 +29,20 @@ export interface LocalApi {
   firewall(signal?: AbortSignal): Promise<FirewallReport>;
   ringKeys(signal?: AbortSignal): Promise<RingKeyReport>;
   rotateRingKey(signal?: AbortSignal): Promise<RingKeyReport>;
-  leave(request?: LeaveRequest, signal?: AbortSignal): Promise<LeaveAnswer>;
-  recover(request: RecoverRequest, signal?: AbortSignal): Promise<RecoverAnswer>;
+  leave(request?: LeaveRequest, signal?: AbortSignal): Promise<LeaveResponse>;
+  recover(request: RecoverRequest, signal?: AbortSignal): Promise<RecoverResponse>;
   upgrade(signal?: AbortSignal): Promise<UpgradeReport>;
   upgradeKubernetes(request: UpgradeRequest, signal?: AbortSignal): Promise<UpgradeReport>;
   release(signal?: AbortSignal): Promise<ReleaseReport>;
   upgradeRelease(request: ReleaseRequest, signal?: AbortSignal): Promise<ReleaseReport>;
   cancelRelease(signal?: AbortSignal): Promise<ReleaseReport>;
-  revoke(node: string, signal?: AbortSignal): Promise<RevokeAnswer>;
+  revoke(node: string, signal?: AbortSignal): Promise<RevokeResponse>;
   pending(signal?: AbortSignal): Promise<readonly PendingNodeEntry[]>;
   approve(node: string, signal?: AbortSignal): Promise<PendingNodeEntry>;
   joinKeys(signal?: AbortSignal): Promise<JoinKeyList>;
   rotateJoinKey(signal?: AbortSignal): Promise<JoinKeyList>;
-  supportReport(node: string, signal?: AbortSignal): Promise<SupportReportAnswer>;
-  audit(signal?: AbortSignal): Promise<AuditAnswer>;
+  supportReport(node: string, signal?: AbortSignal): Promise<SupportReportResponse>;
+  audit(signal?: AbortSignal): Promise<AuditResponse>;
 }
 
 export interface RunOptions {

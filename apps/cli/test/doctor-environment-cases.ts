@@ -1,10 +1,10 @@
-import type { MachineFacts } from "../src/doctor/facts.ts";
+import type { HostFacts } from "../src/doctor/facts.ts";
 
 const id = "0123456789abcdef";
 
 export const ENVIRONMENT_CASES: readonly {
   name: string;
-  change: Partial<MachineFacts>;
+  change: Partial<HostFacts>;
   expected: string[];
 }[] = [
   {

@@ -1,4 +1,4 @@
-import type { MachineFacts } from "../src/doctor/facts.ts";
+import type { HostFacts } from "../src/doctor/facts.ts";
 
 function hub(conditions: Record<string, "True" | "False" | "Unknown">) {
   const rest = { reason: "Test", lastTransitionTime: "2026-01-01T00:00:00Z" };
@@ -11,7 +11,7 @@ function hub(conditions: Record<string, "True" | "False" | "Unknown">) {
   return { jupyterHub: { status: { conditions: listed } } };
 }
 
-export const JUPYTER_CASES: readonly { name: string; change: Partial<MachineFacts>; expected: string[] }[] = [
+export const JUPYTER_CASES: readonly { name: string; change: Partial<HostFacts>; expected: string[] }[] = [
   {
     name: "nothing in a healthy JupyterHub without users",
     change: hub({ Ready: "True", Drifted: "False", KubeSpawnerReady: "Unknown" }),

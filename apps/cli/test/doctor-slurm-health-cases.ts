@@ -1,8 +1,8 @@
-import type { MachineFacts } from "../src/doctor/facts.ts";
+import type { HostFacts } from "../src/doctor/facts.ts";
 
 export const SLURM_HEALTH_CASES: readonly {
   name: string;
-  change: Partial<MachineFacts>;
+  change: Partial<HostFacts>;
   expected: string[];
 }[] = [
   {

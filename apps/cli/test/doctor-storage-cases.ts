@@ -1,5 +1,5 @@
 import type { SharedFilesystemObject, StorageNodeStatus } from "@cluster-os/api";
-import type { MachineFacts } from "../src/doctor/facts.ts";
+import type { HostFacts } from "../src/doctor/facts.ts";
 import { filesystem, MOUNTED } from "./storage-fixtures.ts";
 
 const storage = (object: SharedFilesystemObject | undefined, report: Partial<StorageNodeStatus> = {}) => ({
@@ -7,7 +7,7 @@ const storage = (object: SharedFilesystemObject | undefined, report: Partial<Sto
 });
 const STALLED = { mount: { state: "Unavailable", message: "no quorum" } } as const;
 
-export const STORAGE_CASES: readonly { name: string; change: Partial<MachineFacts>; expected: string[] }[] = [
+export const STORAGE_CASES: readonly { name: string; change: Partial<HostFacts>; expected: string[] }[] = [
   { name: "nothing in healthy storage", change: storage(filesystem(3)), expected: [] },
   { name: "nothing in the storage of a single node", change: storage(filesystem(1)), expected: [] },
   {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { CATALOGUE, catalogueTable } from "../src/doctor/catalogue.ts";
 import { diagnose } from "../src/doctor/diagnose.ts";
-import type { InterfaceFacts, MachineFacts, NeighbourFacts, UnitFacts } from "../src/doctor/facts.ts";
+import type { InterfaceFacts, HostFacts, NeighbourFacts, UnitFacts } from "../src/doctor/facts.ts";
 import { readNeighbours } from "../src/doctor/neighbours.ts";
 import { parseInterfaces } from "../src/doctor/parse.ts";
 import { UNITS } from "../src/doctor/checks/units.ts";
@@ -63,7 +63,7 @@ function isPort(protocol: string, port: number): object {
 }
 
 /** A healthy server in a cluster of three. */
-function facts(change: Partial<MachineFacts> = {}): MachineFacts {
+function facts(change: Partial<HostFacts> = {}): HostFacts {
   return {
     status: nodeStatus(1),
     statusError: undefined,
@@ -93,10 +93,10 @@ function facts(change: Partial<MachineFacts> = {}): MachineFacts {
   };
 }
 
-type Status = NonNullable<MachineFacts["status"]>;
+type Status = NonNullable<HostFacts["status"]>;
 const { discovery } = nodeStatus(1);
 /** A node without a cluster that has been searching for a while. */
-const searching = (change: Partial<Status["discovery"]>): MachineFacts =>
+const searching = (change: Partial<Status["discovery"]>): HostFacts =>
   facts({
     status: nodeStatus(1, {
       clusterId: undefined,
@@ -120,7 +120,7 @@ const searching = (change: Partial<Status["discovery"]>): MachineFacts =>
 const alone = (
   interfaces: readonly InterfaceFacts[],
   ...neighbours: readonly NeighbourFacts[]
-): MachineFacts => ({
+): HostFacts => ({
   ...searching({
     silentForMs: undefined,
     interfaces: interfaces.filter(({ hasCarrier, isUp }) => hasCarrier && isUp).map(({ name }) => name),
@@ -128,16 +128,16 @@ const alone = (
   interfaces,
   neighbours,
 });
-const withProblem = (kind: string, message: string, change: Partial<Status> = {}): MachineFacts =>
+const withProblem = (kind: string, message: string, change: Partial<Status> = {}): HostFacts =>
   facts({ status: nodeStatus(1, { problems: [{ kind, message }], ...change }) });
-const kernel = (change: Partial<NonNullable<MachineFacts["kernel"]>>): MachineFacts =>
-  facts({ kernel: { ...(facts().kernel as NonNullable<MachineFacts["kernel"]>), ...change } });
-const withUnit = (name: string, change: Partial<UnitFacts>): MachineFacts =>
+const kernel = (change: Partial<NonNullable<HostFacts["kernel"]>>): HostFacts =>
+  facts({ kernel: { ...(facts().kernel as NonNullable<HostFacts["kernel"]>), ...change } });
+const withUnit = (name: string, change: Partial<UnitFacts>): HostFacts =>
   facts({ units: UNITS.map((one) => unit(one, one === name ? change : {})) });
 
 interface Case {
   readonly name: string;
-  readonly facts: MachineFacts;
+  readonly facts: HostFacts;
   /** "kind severity: part of the message", in order. */
   readonly expected: readonly string[];
 }
@@ -559,7 +559,7 @@ const CASES: readonly Case[] = [
   {
     name: "errors before warnings, causes before effects",
     facts: facts({
-      kernel: { ...(facts().kernel as NonNullable<MachineFacts["kernel"]>), hasTun: false },
+      kernel: { ...(facts().kernel as NonNullable<HostFacts["kernel"]>), hasTun: false },
       disks: [{ path: "/", sizeBytes: 20 * GIB, availableBytes: GIB }],
       api: { isReady: false, answer: "no route" },
     }),
@@ -666,7 +666,7 @@ describe("doctor finds", () => {
   });
 
   it("only an unresponsive bootstrap if nothing could be read", () => {
-    const nothing: MachineFacts = {
+    const nothing: HostFacts = {
       status: undefined,
       statusError: undefined,
       cluster: undefined,

@@ -13,7 +13,7 @@ import {
 } from "@cluster-os/api";
 import { waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
-import { done } from "@cluster-os/tools/cluster";
+import { requireKubectlSuccess } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import type { Captured, RunOptions } from "../src/machines.ts";
 import { FakeLab, FakeMachine, NAMES, type } from "./support.ts";
@@ -54,7 +54,7 @@ describe("cluster-os kubeconfig, on a real API server", function () {
   };
   const run = (args: string) => type(`kubeconfig ${args}`, { lab: new FakeLab(machine) });
   const kubectl = async (line: string, input?: unknown) =>
-    done(await api.kubectl(line.split(" "), { input }));
+    requireKubectlSuccess(await api.kubectl(line.split(" "), { input }));
   const setStatus = (objects: string, status: object) =>
     kubectl(`patch ${objects} --subresource=status --type=merge -p ${JSON.stringify({ status })}`);
   const readSpec = async () =>

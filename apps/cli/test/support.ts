@@ -2,17 +2,17 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import type {
-  AuditAnswer,
+  AuditResponse,
   ClusterStatus,
   FirewallReport,
   JoinKeyList,
   LeaveRequest,
-  RecoverAnswer,
+  RecoverResponse,
   RecoverRequest,
   MemberList,
   NodeStatus,
   PendingNodeEntry,
-  RevokeAnswer,
+  RevokeResponse,
   RingKeyReport,
   ReleaseReport,
   ReleaseRequest,
@@ -49,7 +49,7 @@ export class FakeMachine implements LabMachine {
   /** The commands that ran here, each as one string. */
   readonly ran: string[] = [];
   exitCode = 0;
-  recovery: RecoverAnswer = { state: "3 of 3 voters are healthy", lost: [], isDone: false };
+  recovery: RecoverResponse = { state: "3 of 3 voters are healthy", lost: [], isDone: false };
   /** Its successive reports on a Kubernetes upgrade. */
   upgrades: UpgradeReport[] = [];
   /** Its successive reports on an upgrade of Cluster-OS. Undefined is a failed request. */
@@ -58,8 +58,8 @@ export class FakeMachine implements LabMachine {
   leaving: () => Promise<void> = () => Promise.resolve();
   captured: Captured = { exitCode: 1, stdout: "", stderr: "" };
   waiting: readonly PendingNodeEntry[] = [];
-  log: AuditAnswer = { genesis: "", entries: [] };
-  revoked: RevokeAnswer = {
+  log: AuditResponse = { genesis: "", entries: [] };
+  revoked: RevokeResponse = {
     name: NAMES[2],
     nodeId: `ed25519:${"c".repeat(64)}`,
     revokedAt: "2026-01-01T00:00:00.000Z",
@@ -238,7 +238,7 @@ export class FakeLab implements LabControl {
   };
 }
 
-export interface Ended {
+export interface CommandResult {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -260,7 +260,7 @@ export async function type(
     secondsPerClockRead?: number;
     confirm?: (question: string) => Promise<boolean>;
   } = {},
-): Promise<Ended> {
+): Promise<CommandResult> {
   const written = { stdout: "", stderr: "" };
   const output = (stream: "stdout" | "stderr"): Output => ({
     write: (text) => void (written[stream] += text),

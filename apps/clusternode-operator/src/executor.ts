@@ -5,8 +5,8 @@ import {
   ClusterNode,
   INDEX_LABEL,
   NAMESPACE,
-  RESTING_LABEL,
-  restingPatch,
+  QUARANTINED_LABEL,
+  quarantinePatch,
   type ClusterNodeObject,
 } from "@cluster-os/api";
 import { NodeId, nodeName } from "@cluster-os/identity";
@@ -109,7 +109,7 @@ async function quarantineIndex(
   for (const { metadata, data } of items) {
     const nodeId = NodeId.safeParse(data?.["nodeID"]).data;
     if (nodeId === undefined || nodeName(nodeId) !== name) continue;
-    if (metadata.labels?.[RESTING_LABEL] !== undefined) continue;
-    await client.patch(RESOURCES.configMap, metadata, restingPatch(nowIso), { signal });
+    if (metadata.labels?.[QUARANTINED_LABEL] !== undefined) continue;
+    await client.patch(RESOURCES.configMap, metadata, quarantinePatch(nowIso), { signal });
   }
 }

@@ -1,10 +1,10 @@
 import { AGENT_LEASE_SECONDS, bootIdOfLeaseHolder } from "@cluster-os/api";
 import type { Lease } from "@cluster-os/kube";
-import { judgeHeartbeat, sight, type Heartbeat, type Sighting } from "@cluster-os/reconcile";
+import { evaluateHeartbeat, observeValue, type Heartbeat, type ObservedValue } from "@cluster-os/reconcile";
 import type { Instant } from "@cluster-os/std";
 
 interface ObservedLease {
-  readonly sighting: Sighting;
+  readonly sighting: ObservedValue;
   readonly durationMs: number;
   readonly bootId: string | undefined;
 }
@@ -27,20 +27,20 @@ export class Heartbeats {
   }
 
   /** Records an event for any Lease. If the watch was stale, all heartbeat timers restart. */
-  heard(now: Instant): void {
+  recordEvent(now: Instant): void {
     if (this.#isWatchStale(now)) this.restart(now);
     this.#lastEventAt = now;
   }
 
   /** Records a node's Lease, or its deletion if `lease` is undefined. Returns whether the node needs a reconcile. */
-  saw(node: string, lease: Lease | undefined, now: Instant): boolean {
+  observe(node: string, lease: Lease | undefined, now: Instant): boolean {
     const before = this.#seen.get(node);
-    const sighting = sight(before?.sighting, lease?.spec?.renewTime, now);
+    const sighting = observeValue(before?.sighting, lease?.spec?.renewTime, now);
     const durationMs = (lease?.spec?.leaseDurationSeconds ?? AGENT_LEASE_SECONDS) * 1000;
-    const previous = this.judge(node, now);
+    const previous = this.evaluate(node, now);
     const bootId = bootIdOfLeaseHolder(lease?.spec?.holderIdentity);
     this.#seen.set(node, { sighting, durationMs, bootId });
-    return !before || before.bootId !== bootId || previous !== this.judge(node, now);
+    return !before || before.bootId !== bootId || previous !== this.evaluate(node, now);
   }
 
   /** The boot ID in the node's Lease, if it has one. */
@@ -48,17 +48,17 @@ export class Heartbeats {
     return this.#seen.get(node)?.bootId;
   }
 
-  judge(node: string, now: Instant): Heartbeat {
+  evaluate(node: string, now: Instant): Heartbeat {
     const seen = this.#seen.get(node);
     if (!seen) return "never";
-    const heartbeat = judgeHeartbeat(seen.sighting, seen.durationMs, now);
+    const heartbeat = evaluateHeartbeat(seen.sighting, seen.durationMs, now);
     return heartbeat === "expired" && this.#isWatchStale(now) ? "unjudged" : heartbeat;
   }
 
   /** Returns the milliseconds until the next check for expiry, or undefined if only a renewal can change the result. */
-  lookAgainMs(node: string, now: Instant): number | undefined {
+  nextCheckMs(node: string, now: Instant): number | undefined {
     const seen = this.#seen.get(node);
-    const heartbeat = this.judge(node, now);
+    const heartbeat = this.evaluate(node, now);
     if (!seen || heartbeat === "never" || heartbeat === "expired") return undefined;
     const remainingMs = Math.floor(seen.sighting.changedAt + seen.durationMs - now) + 1;
     // The lease has run out, but the watch is stale, so it cannot be declared expired yet.
@@ -76,7 +76,7 @@ export class Heartbeats {
   /** Restarts all heartbeat timers. Call it after a gap in observation, and when this replica becomes the leader. */
   restart(now: Instant): void {
     for (const [node, seen] of this.#seen) {
-      this.#seen.set(node, { ...seen, sighting: sight(undefined, seen.sighting.value, now) });
+      this.#seen.set(node, { ...seen, sighting: observeValue(undefined, seen.sighting.value, now) });
     }
   }
 }

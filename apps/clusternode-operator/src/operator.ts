@@ -17,7 +17,7 @@ import { Controller } from "@cluster-os/reconcile/drivers";
 import { addAddonControllers } from "./addons/controllers.ts";
 import { CLUSTER_NODE } from "./executor.ts";
 import { Heartbeats } from "./heartbeats.ts";
-import { keepOfClusterNode, keepOfNode } from "./keep.ts";
+import { trimClusterNode, trimNode } from "./trim.ts";
 import { NodeReconciler } from "./reconciler.ts";
 
 const NAME = "clusternode";
@@ -42,13 +42,13 @@ export function createOperator(options: OperatorOptions): Manager {
   const clusterNodes = new Informer({
     ...watching,
     resource: CLUSTER_NODE,
-    keep: keepOfClusterNode,
+    keep: trimClusterNode,
     pageSize: PAGE_SIZE,
   });
   const nodes = new Informer({
     ...watching,
     resource: RESOURCES.node,
-    keep: keepOfNode,
+    keep: trimNode,
     pageSize: PAGE_SIZE,
   });
   const leases = new Informer({
@@ -86,11 +86,11 @@ export function createOperator(options: OperatorOptions): Manager {
   feed(clusterNodes, controller);
   feed(nodes, controller, { when: isRelevantNodeChange });
   leases.store.onChange(({ kind, object }) => {
-    heartbeats.heard(clock.now());
+    heartbeats.recordEvent(clock.now());
     const node = nodeOfAgentLease(object.metadata.name);
     if (node === undefined) return;
     const lease = kind === "deleted" ? undefined : object;
-    if (heartbeats.saw(node, lease, clock.now())) controller.enqueue(node);
+    if (heartbeats.observe(node, lease, clock.now())) controller.enqueue(node);
   });
 
   const elector = new LeaderElector({

@@ -41,12 +41,12 @@ export class NodeReconciler {
     const { clusterNodes, nodes, heartbeats, clock } = this.#options;
     const clusterNode = clusterNodes.get(name);
     if (!clusterNode) return DONE;
-    const heartbeat = heartbeats.judge(name, clock.now());
+    const heartbeat = heartbeats.evaluate(name, clock.now());
     const observed = { clusterNode, node: nodes.get(name), heartbeat, bootId: heartbeats.bootIdOf(name) };
     const nowIso = new Date(Math.floor(clock.wallTime() / 1000) * 1000).toISOString().replace(".000Z", "Z");
     for (const action of planNode(observed, nowIso)) await this.#apply(action, observed, nowIso, signal);
     // A missing heartbeat causes no watch event, so requeue to detect it.
-    const recheckMs = heartbeats.lookAgainMs(name, clock.now());
+    const recheckMs = heartbeats.nextCheckMs(name, clock.now());
     return recheckMs === undefined ? DONE : again(recheckMs);
   };
 

@@ -10,7 +10,7 @@ import { KubeMetrics } from "@cluster-os/kube/metrics";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
-import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { METRICS_SERVER } from "../src/addons/metrics-api.ts";
 import { createOperator } from "../src/operator.ts";
@@ -38,9 +38,10 @@ describe("the add-ons' controllers on a real API server", function () {
 
   const patch = (object: string, body: object, ...flags: readonly string[]) =>
     api.kubectl(["patch", object, "--type=merge", `--patch=${JSON.stringify(body)}`, ...flags]);
-  const configure = async (spec: object) => done(await patch("clusterconfiguration/cluster", { spec }));
+  const configure = async (spec: object) =>
+    requireKubectlSuccess(await patch("clusterconfiguration/cluster", { spec }));
   const setStatus = async (object: string, status: object) =>
-    done(await patch(object, { status }, "--subresource=status", "-n=kube-system"));
+    requireKubectlSuccess(await patch(object, { status }, "--subresource=status", "-n=kube-system"));
   const prints = (command: string, pattern: RegExp, input?: object) =>
     waitFor(
       async () => {
@@ -57,7 +58,7 @@ describe("the add-ons' controllers on a real API server", function () {
       return this.skip();
     }
     api = started;
-    done(
+    requireKubectlSuccess(
       await api.kubectl(["create", "-f-"], {
         input: [NODE, clusterConfigurationObject(CLUSTER_CONFIGURATION_DEFAULTS)],
       }),
@@ -86,13 +87,15 @@ describe("the add-ons' controllers on a real API server", function () {
   it("gives Services addresses while the setting is on, and protects reserved ports", async () => {
     await configure({ loadBalancers: "Enabled" });
     for (const port of [8080, 22])
-      done(await api.kubectl(["create", "service", "loadbalancer", `s${port}`, `--tcp=${port}`]));
+      requireKubectlSuccess(
+        await api.kubectl(["create", "service", "loadbalancer", `s${port}`, `--tcp=${port}`]),
+      );
     await prints("get service s8080", /192\.0\.2\.1/);
     await prints("events --for=service/s22", /Warning +PortReserved .*SSH/);
     expect((await patch("service/s8080", { spec: { ports: [{ port: 22 }] } })).stderr).to.contain(
       "reserved for SSH",
     );
-    done(await patch("service/s8080", { spec: { ports: [{ port: 8081 }] } }));
+    requireKubectlSuccess(await patch("service/s8080", { spec: { ports: [{ port: 8081 }] } }));
     await prints("get service s8080 -o=jsonpath={.status..port}", /^8081$/);
     await configure({ loadBalancers: null });
     await prints("get service s8080 -o=jsonpath={.status}", /^{"loadBalancer":{}}$/);
@@ -110,30 +113,32 @@ describe("the add-ons' controllers on a real API server", function () {
     const server = "deployment/cluster-os-metrics-server";
     const get = `get ${server} -n=kube-system -o=jsonpath=paused={.spec.paused}`;
     const jupyter = { ...NODE, metadata: { name: "jupyter", labels: { [JUPYTER_LABEL]: "installed" } } };
-    done(await api.kubectl(["create", "-f-"], { input: jupyter }));
-    done(await patch(server, { spec: { paused: true } }, "-n=kube-system"));
-    done(await api.kubectl(["create", "namespace", "jupyterhub"]));
-    done(await api.kubectl(["create", "deployment", "hub", "--image=hub", "-n=jupyterhub"]));
+    requireKubectlSuccess(await api.kubectl(["create", "-f-"], { input: jupyter }));
+    requireKubectlSuccess(await patch(server, { spec: { paused: true } }, "-n=kube-system"));
+    requireKubectlSuccess(await api.kubectl(["create", "namespace", "jupyterhub"]));
+    requireKubectlSuccess(await api.kubectl(["create", "deployment", "hub", "--image=hub", "-n=jupyterhub"]));
     await prints(get, /^paused=true$/);
     const ready = { status: { replicas: 1, readyReplicas: 1 } };
-    done(await patch("deployment/hub", ready, "--subresource=status", "-n=jupyterhub"));
+    requireKubectlSuccess(await patch("deployment/hub", ready, "--subresource=status", "-n=jupyterhub"));
     await prints(get, /^paused=$/);
     const change = { spec: { template: { spec: { serviceAccountName: "default" } } } };
     const outcome = await client
       .patch(RESOURCES.deployment, METRICS_SERVER, change)
       .then(() => "accepted", String);
     expect(outcome).to.contain("may not change the pods");
-    done(await api.kubectl(["delete", "node", "jupyter"]));
+    requireKubectlSuccess(await api.kubectl(["delete", "node", "jupyter"]));
   });
 
   it("runs a second replica of each operator only while there is a second node", async () => {
     const get = "get deployments -n=cluster-os -o=jsonpath={.items[*].spec.replicas}";
     await prints(get, /^1 1 1$/);
-    done(await patch("deployment/slurm-operator", { spec: { replicas: 0 } }, "-n=cluster-os"));
+    requireKubectlSuccess(
+      await patch("deployment/slurm-operator", { spec: { replicas: 0 } }, "-n=cluster-os"),
+    );
     const input = ["n2", "n3"].map((name) => ({ ...NODE, metadata: { name } }));
-    done(await api.kubectl(["create", "-f-"], { input }));
+    requireKubectlSuccess(await api.kubectl(["create", "-f-"], { input }));
     await prints(get, /^2 0 2$/);
-    done(await api.kubectl(["delete", "nodes", "n2", "n3"]));
+    requireKubectlSuccess(await api.kubectl(["delete", "nodes", "n2", "n3"]));
     await prints(get, /^1 0 1$/);
   });
 

@@ -7,7 +7,7 @@ import {
   NAMESPACE,
   nodeIndexObject,
   nodeLeaseObject,
-  RESTING_LABEL,
+  QUARANTINED_LABEL,
   type ClusterNodeObject,
 } from "@cluster-os/api";
 import { nodeIdOf, nodeName, type NodeId } from "@cluster-os/identity";
@@ -29,7 +29,7 @@ import { expect } from "chai";
 import { API_SERVICES } from "../src/addons/metrics-api.ts";
 import { CONFIGURATIONS } from "../src/addons/policy-enforcement.ts";
 import { createOperator } from "../src/operator.ts";
-import { nodeWish, planNodePatch } from "../src/plan/node-patch.ts";
+import { desiredNode, planNodePatch } from "../src/plan/node-patch.ts";
 
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
 const SEED = Number(process.env["SEED"] ?? 1);
@@ -138,7 +138,7 @@ describe(`clusternode-operator on an API server with injected faults (SEED=${SEE
         const node = world.at("nodes").get(name) as unknown as Node;
         const ready = findCondition(object.status?.conditions, "Ready");
         const applied = findCondition(object.status?.conditions, "SpecApplied");
-        const isInSync = planNodePatch(nodeWish(object.spec, ["worker"]), node) === undefined;
+        const isInSync = planNodePatch(desiredNode(object.spec, ["worker"]), node) === undefined;
         const isConverged =
           isInSync &&
           ready?.status === "True" &&
@@ -159,7 +159,7 @@ describe(`clusternode-operator on an API server with injected faults (SEED=${SEE
     for (const name of removed) {
       // A ClusterNode that was deleted before it had a finalizer is gone before its cleanup ends.
       const index = keyOf({ name: `node-index-${names.indexOf(name) + 1}`, namespace: NAMESPACE });
-      await waitFor(() => world.get("configmaps", index).metadata.labels?.[RESTING_LABEL] === "true", {
+      await waitFor(() => world.get("configmaps", index).metadata.labels?.[QUARANTINED_LABEL] === "true", {
         what: `the quarantine of the index of ${name}`,
         timeoutMs: 30_000,
       });

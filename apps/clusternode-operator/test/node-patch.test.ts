@@ -1,15 +1,15 @@
 import { expect } from "chai";
 import fc from "fast-check";
 import type { Node, Taint } from "@cluster-os/kube";
-import { APPLIED_ANNOTATION, nodeWish, planNodePatch, type NodeWish } from "../src/plan/node-patch.ts";
+import { APPLIED_ANNOTATION, desiredNode, planNodePatch, type DesiredNode } from "../src/plan/node-patch.ts";
 import { kubernetesNode, patched } from "./fixtures.ts";
 
-const NOTHING: NodeWish = { labels: {}, taints: [], isCordoned: false };
+const NOTHING: DesiredNode = { labels: {}, taints: [], isCordoned: false };
 const gpuTaint: Taint = { key: "gpu", value: "yes", effect: "NoSchedule" };
 const notReady: Taint = { key: "node.kubernetes.io/not-ready", effect: "NoExecute" };
 
 /** Returns the Node after the operator has applied each desired state in order. */
-function after(node: Node, ...states: readonly NodeWish[]): Node {
+function after(node: Node, ...states: readonly DesiredNode[]): Node {
   return states.reduce((current, desired) => {
     const patch = planNodePatch(desired, current);
     return patch ? patched(current, patch) : current;
@@ -19,19 +19,19 @@ function after(node: Node, ...states: readonly NodeWish[]): Node {
 describe("desiredNode", () => {
   it("contains the spec and a label for each role except server", () => {
     const spec = { unschedulable: true, labels: { rack: "7" }, taints: [{ ...gpuTaint, value: "" }] };
-    expect(nodeWish(spec, ["server", "worker"])).to.deep.equal({
+    expect(desiredNode(spec, ["server", "worker"])).to.deep.equal({
       labels: { rack: "7", "node-role.kubernetes.io/worker": "" },
       taints: [{ key: "gpu", effect: "NoSchedule" }],
       isCordoned: true,
     });
-    expect(nodeWish(undefined, [])).to.deep.equal(NOTHING);
+    expect(desiredNode(undefined, [])).to.deep.equal(NOTHING);
   });
 });
 
 describe("planNodePatch", () => {
   const table: readonly {
     readonly name: string;
-    readonly desired: NodeWish;
+    readonly desired: DesiredNode;
     readonly node: Node;
     readonly patch: unknown;
   }[] = [
@@ -134,7 +134,7 @@ const taint = fc.record({
   effect: fc.constantFrom("NoSchedule" as const, "NoExecute" as const),
 });
 const taints = fc.uniqueArray(taint, { selector: ({ key, effect }) => `${key}:${effect}` });
-const anyDesired: fc.Arbitrary<NodeWish> = fc.record({ labels, taints, isCordoned: fc.boolean() });
+const anyDesired: fc.Arbitrary<DesiredNode> = fc.record({ labels, taints, isCordoned: fc.boolean() });
 const byName = (left: Taint, right: Taint): number =>
   `${left.key}${left.effect}` < `${right.key}${right.effect}` ? -1 : 1;
 
@@ -154,7 +154,7 @@ describe("planNodePatch for any desired state", () => {
   it("converges after one patch", () => {
     fc.assert(
       fc.property(foreignNode, fc.array(anyDesired, { minLength: 1, maxLength: 5 }), (node, states) => {
-        const last = states.at(-1) as NodeWish;
+        const last = states.at(-1) as DesiredNode;
         const result = after(node, ...states);
         expect(planNodePatch(last, result)).to.equal(undefined);
         expect(result.metadata.labels ?? {}).to.include(last.labels);

@@ -10,7 +10,7 @@ import {
   nodeIndexObject,
   nodeLeaseObject,
   OPERATOR_USER,
-  RESTING_LABEL,
+  QUARANTINED_LABEL,
   revocationObject,
   type ClusterNodeObject,
 } from "@cluster-os/api";
@@ -373,7 +373,7 @@ describe("clusternode-operator on a real API server", function () {
       expect(await admin.find(resourceOf(object), object.metadata), object.kind).to.equal(undefined);
     }
     const index = await admin.get(RESOURCES.configMap, { name: "node-index-3", namespace: NAMESPACE });
-    expect(index.metadata.labels?.[RESTING_LABEL]).to.equal("true");
+    expect(index.metadata.labels?.[QUARANTINED_LABEL]).to.equal("true");
     expect(index.data?.["nodeID"]).to.equal(NODE_ID);
   });
 

@@ -32,7 +32,7 @@ function outcomes(...services: readonly Service[]): readonly (string | undefined
   const plan = planLoadBalancers({ services, nodes: NODES, endpointNodes: () => ["n2", "n3"] });
   return services
     .map((one) => plan.get(one))
-    .map((one) => (one?.addresses.length ? one.addresses.join() : one?.verdict.reason));
+    .map((one) => (one?.addresses.length ? one.addresses.join() : one?.condition.reason));
 }
 
 describe("planLoadBalancers", () => {

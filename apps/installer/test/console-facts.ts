@@ -1,7 +1,7 @@
 import type { NodeStatus } from "@cluster-os/api";
-import type { Card, Facts } from "../src/console/facts.ts";
+import type { Nic, Facts } from "../src/console/facts.ts";
 
-export const CABLE: Card = {
+export const CABLE: Nic = {
   name: "enp1s0",
   mac: "52:54:00:12:34:56",
   isWifi: false,

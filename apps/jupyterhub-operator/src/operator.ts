@@ -26,7 +26,7 @@ import { addStatusController } from "./hub/status.ts";
 import { addTrialController } from "./hub/trials.ts";
 import { addUidController } from "./notebook-uids.ts";
 import { JUPYTER_HUBS } from "./objects.ts";
-import { addStuckPodRemover, keepOfPod, PODS } from "./pods.ts";
+import { addStuckPodRemover, trimPod, PODS } from "./pods.ts";
 import { Helm } from "./release/helm.ts";
 import type { Installation } from "./release/installation.ts";
 import { addReleaseController } from "./release/reconciler.ts";
@@ -51,7 +51,7 @@ export async function createOperator(options: OperatorContext, more: OperatorOpt
       namespace: JUPYTERHUB_NAMESPACE,
       labelSelector: "app.kubernetes.io/name=jupyterhub,component in (hub,proxy)",
     },
-    keep: keepOfPod,
+    keep: trimPod,
   });
   const { installation, kubeconfig } = more;
   const hub = new HubApi(context, HUB_URL);

@@ -22,7 +22,7 @@ export const PODS: Resource<Pod> = RESOURCES.pod;
 /** How long after the end of its grace period a pod counts as stuck. */
 const STUCK_MS = 15_000;
 
-export function keepOfPod({ apiVersion, kind, metadata, status }: Pod): Pod {
+export function trimPod({ apiVersion, kind, metadata, status }: Pod): Pod {
   return { apiVersion, kind, metadata, ...(status && { status }) };
 }
 

@@ -14,7 +14,7 @@ import { KubeMetrics } from "@cluster-os/kube/metrics";
 import { silentLogger, type LogFields, type Logger } from "@cluster-os/std";
 import { delay, systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
-import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
 import { helm } from "@cluster-os/tools/helm";
 import type { V1Deployment } from "@kubernetes/client-node";
 import { expect } from "chai";
@@ -113,7 +113,7 @@ describe("the release, with helm and a real API server", function () {
       return this.skip();
     }
     api = started;
-    done(
+    requireKubectlSuccess(
       await api.kubectl([
         "create",
         "clusterrolebinding",
@@ -191,7 +191,9 @@ describe("the release, with helm and a real API server", function () {
       ],
     };
     const patch = `--patch=${JSON.stringify({ status })}`;
-    done(await api.kubectl(["patch", "clusternode", NODE, "--subresource=status", "--type=merge", patch]));
+    requireKubectlSuccess(
+      await api.kubectl(["patch", "clusternode", NODE, "--subresource=status", "--type=merge", patch]),
+    );
     await reaches("Released", "Deployed");
     await reaches("Drifted", "InSync");
     firstSecret = await secret();
@@ -202,14 +204,21 @@ describe("the release, with helm and a real API server", function () {
       api.kubectl(["create", "--dry-run=server", "-f", "-"], { user: JUPYTERHUB_HUB_USER, input });
 
     before(async () => {
-      done(await api.kubectl(["create", "serviceaccount", "default", "-n", namespace]));
-      done(await api.kubectl(["create", "-f", "-"], { input: clusterUserObject("ada", {}) }));
+      requireKubectlSuccess(await api.kubectl(["create", "serviceaccount", "default", "-n", namespace]));
+      requireKubectlSuccess(
+        await api.kubectl(["create", "-f", "-"], { input: clusterUserObject("ada", {}) }),
+      );
       const patch = '--patch={"status":{"uid":10000}}';
-      done(await api.kubectl(["patch", "clusteruser", "ada", "--subresource=status", "--type=merge", patch]));
+      requireKubectlSuccess(
+        await api.kubectl(["patch", "clusteruser", "ada", "--subresource=status", "--type=merge", patch]),
+      );
     });
 
     it("may be notebooks of a ClusterUser", async () => {
-      await until("the pod to be admitted", async () => (done(await create(notebookPod(10_000))), true));
+      await until(
+        "the pod to be admitted",
+        async () => (requireKubectlSuccess(await create(notebookPod(10_000))), true),
+      );
     });
 
     const volume = (source: object) => notebookPod(10_000, { volumes: [{ name: "x", ...source }] });

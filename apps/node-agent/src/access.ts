@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { AGENTS_GROUP, agentUser, type AgentCertificateAnswer } from "@cluster-os/api";
+import { AGENTS_GROUP, agentUser, type AgentCertificateResponse } from "@cluster-os/api";
 import { KubeError } from "@cluster-os/kube";
 import { Notifier, type Trigger } from "@cluster-os/reconcile";
 import { invariant, type Clock, type Instant, type Logger, type Rng } from "@cluster-os/std";
@@ -19,7 +19,7 @@ export interface Credentials {
 export interface AccessOptions {
   /** Queries bootstrap for this node's name. */
   readonly nodeName: (signal: AbortSignal) => Promise<string>;
-  readonly askForCertificate: (csrPem: string, signal: AbortSignal) => Promise<AgentCertificateAnswer>;
+  readonly issueCertificate: (csrPem: string, signal: AbortSignal) => Promise<AgentCertificateResponse>;
   readonly openKube: (credentials: Credentials) => AgentKube;
   readonly clock: Clock;
   readonly rng: Rng;
@@ -92,7 +92,7 @@ export class Access implements Disposable {
   }
 
   async #renew(signal: AbortSignal): Promise<AgentKube> {
-    const { nodeName, askForCertificate, openKube, clock, rng, logger } = this.#options;
+    const { nodeName, issueCertificate: askForCertificate, openKube, clock, rng, logger } = this.#options;
     const name = await nodeName(signal);
     const { keyPem, csrPem } = requestCertificate({
       commonName: agentUser(name),

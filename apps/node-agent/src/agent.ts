@@ -1,11 +1,11 @@
 import { distinct } from "@cluster-os/reconcile";
 import { repeat, type LoopSpec } from "@cluster-os/reconcile/drivers";
-import type { AgentCertificateAnswer, NodeStatus } from "@cluster-os/api";
+import type { AgentCertificateResponse, NodeStatus } from "@cluster-os/api";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { Access, type Credentials } from "./access.ts";
 import type { AgentKube } from "./kube.ts";
-import { Reporter, selfOf, type MachineReader } from "./report/reporter.ts";
+import { Reporter, selfOf, type HostReader } from "./report/reporter.ts";
 import type { OpenRole, RoleContext, RoleName } from "./roles/role.ts";
 import { Roles } from "./roles/roles.ts";
 import { Watches } from "./roles/watches.ts";
@@ -17,12 +17,12 @@ export interface Bootstrap {
   agentCertificate(
     request: { readonly csrPem: string },
     signal: AbortSignal,
-  ): Promise<AgentCertificateAnswer>;
+  ): Promise<AgentCertificateResponse>;
 }
 
 export interface AgentOptions {
   readonly bootstrap: Bootstrap;
-  readonly machine: MachineReader;
+  readonly host: HostReader;
   readonly roles?: { readonly [Name in RoleName]?: OpenRole };
   readonly openKube: (credentials: Credentials) => AgentKube;
   readonly clock: Clock;
@@ -66,11 +66,11 @@ const ROLE_REPORT_MS = 2000;
  * status. The loops of the installed roles run beside them.
  */
 export async function runAgent(options: AgentOptions, signal: AbortSignal): Promise<void> {
-  const { bootstrap, machine: host, clock, rng, logger, timeoutScale = 1 } = options;
+  const { bootstrap, host, clock, rng, logger, timeoutScale = 1 } = options;
   const pace = { ...PACE, ...options.pace };
   using access: Access = new Access({
     nodeName: async (until) => (await bootstrap.status(until)).name,
-    askForCertificate: (csrPem, until) => bootstrap.agentCertificate({ csrPem }, until),
+    issueCertificate: (csrPem, until) => bootstrap.agentCertificate({ csrPem }, until),
     openKube: (credentials) => {
       const kube = options.openKube(credentials);
       watches.connect(kube.client);
@@ -83,7 +83,7 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
   using watches = new Watches({ clock, rng, logger });
   const roles = new Roles({ clock, rng, logger });
   const reporter = new Reporter({
-    machine: host,
+    host,
     bootstrapStatus: (until) => bootstrap.status(until),
     roles: () => roles.reports(),
     pollMs: pace.reportMs * timeoutScale,

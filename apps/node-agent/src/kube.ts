@@ -2,7 +2,7 @@ import type { ClusterNodeStatus } from "@cluster-os/api";
 import type { KubeClient } from "@cluster-os/kube";
 
 /** This node's ClusterNode, as stored in the API. */
-export interface SeenNode {
+export interface ObservedNode {
   readonly generation: number;
   readonly status: ClusterNodeStatus | undefined;
 }
@@ -11,9 +11,9 @@ export interface SeenNode {
 export interface AgentKube extends Disposable {
   /** The connection itself, for the roles. */
   readonly client: KubeClient;
-  readNode(signal: AbortSignal): Promise<SeenNode>;
+  readNode(signal: AbortSignal): Promise<ObservedNode>;
   /** Server-side apply of this agent's part of the status; returns what the API then has. */
-  applyStatus(status: ClusterNodeStatus, signal: AbortSignal): Promise<SeenNode>;
+  applyStatus(status: ClusterNodeStatus, signal: AbortSignal): Promise<ObservedNode>;
   /** Renews the node's Lease. `wallTimeMs` (Unix ms) is informational: observers use their own clocks. */
   renewLease(wallTimeMs: number, signal: AbortSignal): Promise<void>;
 }

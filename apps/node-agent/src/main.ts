@@ -41,7 +41,7 @@ const bootId = (await readFileIfExists("/proc/sys/kernel/random/boot_id"))?.toSt
 await runAgent(
   {
     bootstrap: new LocalApiClient({ patience: timeoutScale }),
-    machine: {
+    host: {
       capabilities: () => readCapabilities("/"),
       versions: () => readVersions("/"),
       isKubeletHealthy: (until) => isKubeletHealthy(KUBELET_HEALTH_URL, until, timeoutScale),

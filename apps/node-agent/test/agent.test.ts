@@ -400,7 +400,7 @@ function startAgent(
   const run = runAgent(
     {
       bootstrap: new LocalApiClient({ socketPath, rootSocketPath: socketPath }),
-      machine: {
+      host: {
         capabilities: async () => CAPABILITIES,
         versions: async () => VERSIONS,
         isKubeletHealthy: kubelet,

@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import {
   AgentCertificateRequest,
   LOCAL_API,
-  type AgentCertificateAnswer,
+  type AgentCertificateResponse,
   type NodeStatus,
 } from "@cluster-os/api";
 
@@ -19,7 +19,7 @@ export async function listenAsBootstrap(handlers: {
   /** The socket's path. By default a new one is created. */
   readonly path?: string | undefined;
   readonly status: () => NodeStatus;
-  readonly certificate: (csrPem: string) => Promise<AgentCertificateAnswer>;
+  readonly certificate: (csrPem: string) => Promise<AgentCertificateResponse>;
 }): Promise<BootstrapSocket> {
   const path = handlers.path ?? join(await mkdtemp(join(tmpdir(), "bootstrap-socket-")), "bootstrap.sock");
   await mkdir(dirname(path), { recursive: true });

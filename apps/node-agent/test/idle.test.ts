@@ -27,7 +27,7 @@ import { silentLogger } from "@cluster-os/std";
 import { delay, systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { runAgent } from "../src/agent.ts";
-import type { SeenNode } from "../src/kube.ts";
+import type { ObservedNode } from "../src/kube.ts";
 import { AccountsRole } from "../src/roles/accounts/role.ts";
 import { SlurmMembership } from "../src/roles/accounts/slurm-membership.ts";
 import { EnvironmentFiles } from "../src/roles/environments/files.ts";
@@ -37,13 +37,13 @@ import { JupyterRole } from "../src/roles/jupyter/role.ts";
 import type { NodeRole, OpenRole, RoleContext } from "../src/roles/role.ts";
 import { CheckedHost } from "../src/roles/slurm/checks/host.ts";
 import { slurmRole } from "../src/roles/slurm/index.ts";
-import type { SlurmMachine } from "../src/roles/slurm/role.ts";
+import type { SlurmDriver } from "../src/roles/slurm/role.ts";
 import type { SlurmState } from "../src/roles/slurm/state.ts";
 import { StorageFiles } from "../src/roles/storage/files.ts";
 import { StorageRole } from "../src/roles/storage/role.ts";
 import { CAPABILITIES, CLOCK, NODE_NAME, nodeStatus, VERSIONS } from "./fixtures.ts";
-import { carriedOut } from "./slurm/carried-out.ts";
-import { BARE, copy, lease, OTHER, seen } from "./slurm/fixtures.ts";
+import { applyAction } from "./slurm/apply-action.ts";
+import { BARE, replicaState, lease, OTHER, apiObjects } from "./slurm/fixtures.ts";
 import { Authority } from "./slurm/support/authority.ts";
 import { NEVER } from "./triggers.ts";
 
@@ -101,13 +101,17 @@ describe("an agent with every role", function () {
       events: { host: hostEvents.trigger, slurmd: NEVER, slurmctld: NEVER },
       observe: async () => observed,
       invalidate: onSpawn,
-      act: (action) => startProcess(void (observed = carriedOut(observed, action))),
+      act: (action) => startProcess(void (observed = applyAction(observed, action))),
       observeController: async () => ({ unit: "inactive" }),
       view: () => startProcess({ states: ["IDLE"] }),
-    } satisfies Partial<SlurmMachine>;
-    const state = { observe: () => copy("follows"), changed: NEVER, [Symbol.asyncDispose]: async () => {} };
+    } satisfies Partial<SlurmDriver>;
+    const state = {
+      observe: () => replicaState("follows"),
+      changed: NEVER,
+      [Symbol.asyncDispose]: async () => {},
+    };
     return slurmRole(context, {
-      machine: driver as unknown as SlurmMachine,
+      driver: driver as unknown as SlurmDriver,
       state: state as unknown as SlurmState,
       host: files,
     });
@@ -149,7 +153,7 @@ describe("an agent with every role", function () {
         RESOURCES.lease,
       ]),
     );
-    const objects = seen({ lease: lease({ holder: OTHER.name }) });
+    const objects = apiObjects({ lease: lease({ holder: OTHER.name }) });
     const environments = {
       metadata: { name: ENVIRONMENTS_CONFIG_MAP, namespace: NAMESPACE },
       data: { [ENVIRONMENTS_DESIRED_KEY]: JSON.stringify(ENVIRONMENTS) },
@@ -183,7 +187,7 @@ describe("an agent with every role", function () {
             expiresAt: Date.now() + 3_600_000,
           }),
         },
-        machine: {
+        host: {
           capabilities: async () => CAPABILITIES,
           versions: async () => VERSIONS,
           isKubeletHealthy: async () => true,
@@ -191,7 +195,10 @@ describe("an agent with every role", function () {
         },
         openKube: () => {
           const client = new KubeClient(api.connection);
-          const toObserved = (node: ClusterNodeObject): SeenNode => ({ generation: 1, status: node.status });
+          const toObserved = (node: ClusterNodeObject): ObservedNode => ({
+            generation: 1,
+            status: node.status,
+          });
           const ownLease = { name: agentLeaseName(NODE_NAME), namespace: NAMESPACE };
           return {
             client,

@@ -1,7 +1,7 @@
 import type { ClusterNodeStatus, Condition } from "@cluster-os/api";
 import { expect } from "chai";
 import fc from "fast-check";
-import { judgeKubernetes, judgeMesh, judgeSlurm } from "../src/report/conditions.ts";
+import { kubernetesCondition, meshCondition, slurmCondition } from "../src/report/conditions.ts";
 import { changedParts, isReported } from "../src/report/difference.ts";
 import { meshReach, meshReport } from "../src/report/mesh.ts";
 import { planStatus, type ReportObserved } from "../src/report/status.ts";
@@ -84,7 +84,7 @@ describe("MeshConnected", () => {
   const names = (count: number): string[] => Array.from({ length: count }, (_, index) => `n-${index}`);
   const cases: readonly {
     readonly name: string;
-    readonly reach: Parameters<typeof judgeMesh>[0];
+    readonly reach: Parameters<typeof meshCondition>[0];
     readonly expected: string;
   }[] = [
     { name: "no interface", reach: undefined, expected: "Unknown MeshUnknown" },
@@ -105,13 +105,13 @@ describe("MeshConnected", () => {
   ];
   for (const { name, reach, expected } of cases) {
     it(`${name}: ${expected}`, () => {
-      const { status, reason } = judgeMesh(reach);
+      const { status, reason } = meshCondition(reach);
       expect(`${status} ${reason}`).to.equal(expected);
     });
   }
 
   it("names at most five", () => {
-    expect(judgeMesh({ expected: 9, silent: names(7) }).message)
+    expect(meshCondition({ expected: 9, silent: names(7) }).message)
       .to.contain("n-4 and 2 more")
       .and.not.contain("n-5");
   });
@@ -120,8 +120,8 @@ describe("MeshConnected", () => {
 describe("KubernetesReady", () => {
   const cases: readonly {
     readonly name: string;
-    readonly state: Parameters<typeof judgeKubernetes>[0];
-    readonly kubelet: Parameters<typeof judgeKubernetes>[1];
+    readonly state: Parameters<typeof kubernetesCondition>[0];
+    readonly kubelet: Parameters<typeof kubernetesCondition>[1];
     readonly expected: string;
   }[] = [
     {
@@ -157,7 +157,7 @@ describe("KubernetesReady", () => {
   ];
   for (const { name, state, kubelet, expected } of cases) {
     it(`${name}: ${expected}`, () => {
-      const condition = judgeKubernetes(state, kubelet);
+      const condition = kubernetesCondition(state, kubelet);
       expect(condition ? `${condition.status} ${condition.reason}` : "as before").to.equal(expected);
     });
   }
@@ -167,7 +167,7 @@ describe("SlurmRegistered", () => {
   const slurmd = { state: "Running" } as const;
   const cases: readonly {
     readonly name: string;
-    readonly slurm: Parameters<typeof judgeSlurm>[0];
+    readonly slurm: Parameters<typeof slurmCondition>[0];
     readonly expected: string;
   }[] = [
     { name: "does not participate in SLURM", slurm: undefined, expected: "as before" },
@@ -200,7 +200,7 @@ describe("SlurmRegistered", () => {
   ];
   for (const { name, slurm, expected } of cases) {
     it(`${name}: ${expected}`, () => {
-      const condition = judgeSlurm(slurm);
+      const condition = slurmCondition(slurm);
       expect(
         condition ? `${condition.status} ${condition.reason}: ${condition.message}` : "as before",
       ).to.equal(expected);

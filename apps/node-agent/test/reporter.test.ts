@@ -61,7 +61,7 @@ describe("reporter", () => {
   /** Creates a reporter, as node-agent does at its start. */
   function start(overrides = {}): Reporter {
     return new Reporter({
-      machine: {
+      host: {
         capabilities: async () => CAPABILITIES,
         versions: async () => VERSIONS,
         isKubeletHealthy: async () => true,

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
 
-const PROGRAM = join(import.meta.dirname, "./ends-in-order.ts");
+const PROGRAM = join(import.meta.dirname, "./graceful-shutdown.ts");
 
 describe("a daemon that is stopped while its child process runs", () => {
   for (const signal of ["SIGTERM", "SIGINT"] as const)

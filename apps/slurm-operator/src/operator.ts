@@ -34,12 +34,12 @@ import {
 } from "@cluster-os/kube";
 import type { OperatorContext } from "@cluster-os/kube/operator";
 import { Controller } from "@cluster-os/reconcile/drivers";
-import { keepOfClusterNode, keepOfEnvironment, keepOfNode } from "./keep.ts";
+import { trimClusterNode, trimEnvironment, trimNode } from "./trim.ts";
 import { slurmMetrics } from "./metrics.ts";
 import { requiredVersionOf } from "./plan/environments.ts";
 import { withRestForJupyter } from "./plan/rest.ts";
 import { CONTROLLER_LEASE, SLURM_CLUSTER, SlurmReconciler } from "./reconciler.ts";
-import { Silence } from "./silence.ts";
+import { LeaseMonitor } from "./lease-monitor.ts";
 import { SLURM_TOKEN, TokenReconciler } from "./token-reconciler.ts";
 
 const NAME = "slurmcluster";
@@ -66,13 +66,13 @@ export function createOperator(context: OperatorContext): Manager {
   const clusterNodes = new Informer({
     ...watching,
     resource: resourceOfDefinition<ClusterNodeObject>(ClusterNode),
-    keep: keepOfClusterNode,
+    keep: trimClusterNode,
     pageSize: PAGE_SIZE,
   });
   const nodes = new Informer({
     ...watching,
     resource: RESOURCES.node,
-    keep: keepOfNode,
+    keep: trimNode,
     pageSize: PAGE_SIZE,
   });
   const leases = new Informer({
@@ -95,13 +95,13 @@ export function createOperator(context: OperatorContext): Manager {
   const environments = new Informer({
     ...watching,
     resource: resourceOfDefinition<SoftwareEnvironmentObject>(SoftwareEnvironment),
-    keep: keepOfEnvironment,
+    keep: trimEnvironment,
   });
   const effectiveClusters = {
     get: (key: string) =>
       withRestForJupyter(slurmClusters.store.get(key), jupyterHubs.store.list().length > 0),
   };
-  const leaseMonitor = new Silence(patience);
+  const leaseMonitor = new LeaseMonitor(patience);
   const events = new EventRecorder({
     ...common,
     controller: `cluster-os.dev/${SLURM_OPERATOR_NAME}`,
@@ -115,7 +115,7 @@ export function createOperator(context: OperatorContext): Manager {
     environments: environments.store,
     leases: leases.store,
     revocations: revocations.store,
-    silence: leaseMonitor,
+    leaseMonitor,
     events,
     patience,
   });
@@ -136,8 +136,8 @@ export function createOperator(context: OperatorContext): Manager {
   leases.store.onChange((change) => {
     const { kind, object } = change;
     if (object.metadata.name !== slurmLeaseName(SLURM_CLUSTER_NAME)) return;
-    const wasExpired = leaseMonitor.isSilent(clock.now());
-    leaseMonitor.saw(kind === "deleted" ? undefined : object, clock.now());
+    const wasExpired = leaseMonitor.isExpired(clock.now());
+    leaseMonitor.observe(kind === "deleted" ? undefined : object, clock.now());
     // The holder renews the Lease every second. A renewal needs a reconcile pass only if the Lease had expired.
     if (wasExpired || !isRenewal(change)) enqueue();
   });
@@ -181,7 +181,7 @@ export function createOperator(context: OperatorContext): Manager {
       return holder !== undefined && holder === node;
     },
     onLost,
-    onAnswer: () => leaseMonitor.heard(clock.now()),
+    onAnswer: () => leaseMonitor.recordApiResponse(clock.now()),
   });
   for (const observable of slurmMetrics(() =>
     elector.isLeader ? slurmClusters.store.get(SLURM_CLUSTER_NAME)?.status : undefined,

@@ -39,17 +39,17 @@ import {
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
 import { ConfigurationError, renderConfig, slurmNodeOf } from "@cluster-os/slurm";
 import { compareText, type Clock, type Logger, type Rng } from "@cluster-os/std";
-import { keepKeys } from "./keep-keys.ts";
+import { reconcileKeys } from "./reconcile-keys.ts";
 import { withServices, type PlannedConfig } from "./plan/config.ts";
 import { planConfinement, type ConfinementPlan } from "./plan/confinement.ts";
 import { planController, type ControllerAction, type ControllerObserved } from "./plan/controller.ts";
 import { environmentProblemOf, oldVersionsInUse } from "./plan/environments.ts";
-import { leftBehind } from "./plan/keys.ts";
-import { machineOf, takingPart, type Machine } from "./plan/machine.ts";
+import { nodesWithStaleKey } from "./plan/keys.ts";
+import { nodeInfoOf, participatingNodes, type NodeInfo } from "./plan/node-info.ts";
 import { planStatus } from "./plan/status.ts";
-import { keepRestEndpoints } from "./rest-endpoints.ts";
+import { reconcileRestEndpoints } from "./rest-endpoints.ts";
 import { revocationsDigest } from "./revocations.ts";
-import type { Silence } from "./silence.ts";
+import type { LeaseMonitor } from "./lease-monitor.ts";
 import { Vacancy } from "./vacancy.ts";
 
 export const SLURM_CLUSTER: Resource<SlurmClusterObject> =
@@ -62,9 +62,9 @@ export const CONTROLLER_LEASE = `${NAMESPACE}/${slurmLeaseName(NAME)}`;
 const LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";
 /** Retry delay after a conflicting write to the Lease. */
 const AFTER_CONFLICT_MS = 200;
-const NOT_EXPIRED: Pick<ControllerObserved, "isSilent" | "isSilentLong"> = {
-  isSilent: false,
-  isSilentLong: false,
+const NOT_EXPIRED: Pick<ControllerObserved, "isExpired" | "isLongExpired"> = {
+  isExpired: false,
+  isLongExpired: false,
 };
 
 export interface SlurmReconcilerOptions {
@@ -76,7 +76,7 @@ export interface SlurmReconcilerOptions {
   readonly leases: Pick<Store<Lease>, "get">;
   /** The ConfigMaps that record revoked nodes. */
   readonly revocations: Pick<Store<ConfigMap>, "list">;
-  readonly silence: Silence;
+  readonly leaseMonitor: LeaseMonitor;
   readonly events: Pick<EventRecorder, "record">;
   readonly patience: number;
   readonly clock: Clock;
@@ -88,7 +88,7 @@ export interface SlurmReconcilerOptions {
 interface Observed {
   readonly cluster: SlurmClusterObject;
   readonly spec: SlurmClusterSpec;
-  readonly machines: readonly Machine[];
+  readonly nodeInfos: readonly NodeInfo[];
   readonly nowMs: number;
 }
 
@@ -108,23 +108,23 @@ export class SlurmReconciler {
   }
 
   readonly reconcile = async (_key: string, signal: AbortSignal): Promise<Outcome> => {
-    const { slurmClusters, silence: leaseMonitor, clock } = this.#options;
+    const { slurmClusters, leaseMonitor, clock } = this.#options;
     const cluster = slurmClusters.get(NAME);
-    this.#vacancy.saw(cluster !== undefined, clock.now());
+    this.#vacancy.observe(cluster !== undefined, clock.now());
     if (!cluster) return this.#createDefault(signal);
     const parsed = SlurmClusterSpecSchema.safeParse(cluster.spec ?? {});
     const spec = parsed.data ?? SLURM_CLUSTER_DEFAULTS;
     const nodeInfos = this.#nodeInfos(spec);
-    const observed: Observed = { cluster, spec, machines: nodeInfos, nowMs: Math.floor(clock.wallTime()) };
+    const observed: Observed = { cluster, spec, nodeInfos, nowMs: Math.floor(clock.wallTime()) };
     // The controller comes first, because job submission depends on it and any later call may hang on a struggling API server.
     const conflictMs = parsed.success ? await this.#reconcileController(observed, signal) : undefined;
     const config = await this.#configure(observed, signal);
-    const ofMembers: Observed = { ...observed, machines: takingPart(nodeInfos, this.#holder) };
+    const ofMembers: Observed = { ...observed, nodeInfos: participatingNodes(nodeInfos, this.#holder) };
     const keys = parsed.success ? await this.#reconcileKeys(ofMembers, signal) : undefined;
-    this.#behind = leftBehind({ ...ofMembers, keys: keys?.keys, patience: this.#options.patience });
+    this.#behind = nodesWithStaleKey({ ...ofMembers, keys: keys?.keys, patience: this.#options.patience });
     await this.#updateStatus(observed, config, keys?.keys, signal);
     if (parsed.success) await this.#reconcileRest(observed, signal);
-    const delays = [keys?.lookAgainMs, conflictMs, leaseMonitor.lookAgainMs(clock.now())].filter(
+    const delays = [keys?.requeueAfterMs, conflictMs, leaseMonitor.requeueAfterMs(clock.now())].filter(
       (ms) => ms !== undefined,
     );
     return delays.length === 0 ? DONE : again(Math.min(...delays));
@@ -153,17 +153,17 @@ export class SlurmReconciler {
     return readSlurmLease(this.#options.leases.get(CONTROLLER_LEASE))?.holder;
   }
 
-  #nodeInfos({ nodeLabels }: SlurmClusterSpec): readonly Machine[] {
+  #nodeInfos({ nodeLabels }: SlurmClusterSpec): readonly NodeInfo[] {
     const { clusterNodes, nodes } = this.#options;
     const environments = this.#options.environments.list();
     const oldVersions = oldVersionsInUse(
-      clusterNodes.list().map((node) => machineOf(node, false)),
+      clusterNodes.list().map((node) => nodeInfoOf(node, false)),
       environments,
     );
     return clusterNodes
       .list()
       .map((node) => ({
-        ...machineOf(node, nodes.get(node.metadata.name)?.spec?.unschedulable === true, nodeLabels),
+        ...nodeInfoOf(node, nodes.get(node.metadata.name)?.spec?.unschedulable === true, nodeLabels),
         environmentProblem: environmentProblemOf(node, environments, oldVersions),
       }))
       .toSorted((one, other) => compareText(one.name, other.name));
@@ -174,7 +174,7 @@ export class SlurmReconciler {
     observed: Observed,
     signal: AbortSignal,
   ): Promise<PlannedConfig | { readonly error: string }> {
-    const { cluster, spec, machines: nodeInfos } = observed;
+    const { cluster, spec, nodeInfos } = observed;
     const { client, clusterNodes, logger } = this.#options;
     const known = clusterNodes.list().flatMap((node) => slurmNodeOf(node) ?? []);
     const ref = { name: slurmConfigName(NAME), namespace: NAMESPACE };
@@ -183,7 +183,7 @@ export class SlurmReconciler {
       desired: spec.jobConfinement,
       published: present,
       status: cluster.status,
-      machines: nodeInfos,
+      nodeInfos,
       nodes: known,
       holder: this.#holder,
     });
@@ -204,7 +204,7 @@ export class SlurmReconciler {
     return planned;
   }
 
-  async #reconcileKeys({ cluster, spec, machines: nodeInfos, nowMs }: Observed, signal: AbortSignal) {
+  async #reconcileKeys({ cluster, spec, nodeInfos, nowMs }: Observed, signal: AbortSignal) {
     const { client, revocations, rng, patience, logger } = this.#options;
     const rules = {
       auth: spec.auth,
@@ -212,7 +212,7 @@ export class SlurmReconciler {
       asked: cluster.metadata.annotations?.[ROTATE_KEYS_ANNOTATION] ?? "",
       revocations: revocationsDigest(revocations.list()),
     };
-    const result = await keepKeys(client, { ...rules, machines: nodeInfos, nowMs, patience }, rng, signal);
+    const result = await reconcileKeys(client, { ...rules, nodeInfos, nowMs, patience }, rng, signal);
     if (result.done) {
       logger.info("updated the keys", { action: result.done.reason });
       this.#record(cluster, result.done.reason, result.done.note);
@@ -225,12 +225,12 @@ export class SlurmReconciler {
    * because the holder renews the Lease frequently.
    */
   async #reconcileController(observed: Observed, signal: AbortSignal): Promise<number | undefined> {
-    const { client, leases, silence: leaseMonitor, clock } = this.#options;
+    const { client, leases, leaseMonitor, clock } = this.#options;
     const cached = leases.get(CONTROLLER_LEASE);
     const now = clock.now();
     const expiry: typeof NOT_EXPIRED = {
-      isSilent: leaseMonitor.isSilent(now),
-      isSilentLong: leaseMonitor.isSilentLong(now),
+      isExpired: leaseMonitor.isExpired(now),
+      isLongExpired: leaseMonitor.isLongExpired(now),
     };
     if (this.#planController(observed, cached, expiry) === undefined) return undefined;
     // The cache lags behind renewals, so plan again from the live object before writing.
@@ -244,7 +244,7 @@ export class SlurmReconciler {
   }
 
   #planController(
-    { cluster, spec, machines: nodeInfos, nowMs }: Observed,
+    { cluster, spec, nodeInfos, nowMs }: Observed,
     present: Lease | undefined,
     expiry: typeof NOT_EXPIRED,
   ): ControllerAction | undefined {
@@ -257,7 +257,7 @@ export class SlurmReconciler {
       const recoverEpoch = Number(cluster.metadata.annotations?.[RECOVER_EPOCH_ANNOTATION] ?? 0);
       return planController({
         policy: spec.controller,
-        machines: eligible,
+        nodeInfos: eligible,
         lease,
         ...expiry,
         recoverEpoch,
@@ -294,29 +294,29 @@ export class SlurmReconciler {
   }
 
   /** Points the REST API's Service at the Lease holder, or at no endpoint while the API is disabled. */
-  async #reconcileRest({ spec, machines: nodeInfos }: Observed, signal: AbortSignal): Promise<void> {
+  async #reconcileRest({ spec, nodeInfos }: Observed, signal: AbortSignal): Promise<void> {
     const { client } = this.#options;
     const holder = this.#holder;
     const address = spec.rest.enabled ? nodeInfos.find(({ name }) => name === holder)?.address : undefined;
-    await keepRestEndpoints(client, address, { fieldManager: FIELD_MANAGER, signal });
+    await reconcileRestEndpoints(client, address, { fieldManager: FIELD_MANAGER, signal });
   }
 
   async #updateStatus(
-    { cluster, spec, machines: nodeInfos, nowMs }: Observed,
+    { cluster, spec, nodeInfos, nowMs }: Observed,
     planned: PlannedConfig | { readonly error: string },
     keys: SlurmKeys | undefined,
     signal: AbortSignal,
   ): Promise<void> {
-    const { client, leases, silence: leaseMonitor, clock } = this.#options;
+    const { client, leases, leaseMonitor, clock } = this.#options;
     const { apiVersion, kind, metadata, status: before } = cluster;
     const status = planStatus({
       isMpiDirect: spec.mpiNetwork === "Direct",
       before,
       generation: metadata.generation ?? 0,
-      machines: nodeInfos,
+      nodeInfos,
       lease: readSlurmLease(leases.get(CONTROLLER_LEASE)),
-      isSilent: leaseMonitor.isSilent(clock.now()),
-      isSilentLong: leaseMonitor.isSilentLong(clock.now()),
+      isExpired: leaseMonitor.isExpired(clock.now()),
+      isLongExpired: leaseMonitor.isLongExpired(clock.now()),
       ...("error" in planned
         ? { config: undefined, configError: planned.error }
         : { ...planned, configError: undefined }),

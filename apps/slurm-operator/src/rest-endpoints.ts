@@ -3,7 +3,7 @@ import { NAMESPACE, SERVICE_LABEL, SLURM_REST_SERVICE, slurmRestEndpointsObject 
 import { RESOURCES, type ApplyOptions, type EndpointSlice, type KubeClient } from "@cluster-os/kube";
 
 /** Points the Service of SLURM's REST API at a mesh address, or at no endpoint. Writes only if the EndpointSlice differs. */
-export async function keepRestEndpoints(
+export async function reconcileRestEndpoints(
   client: Pick<KubeClient, "find" | "apply">,
   address: string | undefined,
   options: Pick<ApplyOptions, "fieldManager" | "signal">,

@@ -25,7 +25,7 @@ import {
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
 import { signToken } from "@cluster-os/slurm";
 import type { Clock, Logger } from "@cluster-os/std";
-import { beginning, planToken, type TokenObserved, type TokenPlan } from "./plan/token.ts";
+import { issuingStatus, planToken, type TokenObserved, type TokenPlan } from "./plan/token.ts";
 
 export const SLURM_TOKEN: Resource<SlurmTokenObject> = resourceOfDefinition<SlurmTokenObject>(SlurmToken);
 const FIELD_MANAGER = "cluster-os-slurm-operator";
@@ -70,17 +70,17 @@ export class TokenReconciler {
       cluster: cluster && SlurmClusterSpecSchema.safeParse(cluster.spec ?? {}).data,
       clusterUsers: clusterUsers.list(),
       keyGeneration: keys?.current.generation,
-      believedGeneration: this.#loadedKeyGeneration(cluster),
+      loadedKeyGeneration: this.#loadedKeyGeneration(cluster),
       nowMs: Math.floor(clock.wallTime()),
     };
     const plan = planToken(observed);
     const { claims } = plan;
     if (claims !== undefined && claims !== "nothing" && token.status?.user === undefined)
-      await this.#updateStatus(token, beginning(observed, claims), signal);
+      await this.#updateStatus(token, issuingStatus(observed, claims), signal);
     const problem = await this.#writeSecret(token, claims, keys?.jwt, signal);
     const { status } = problem === undefined ? plan : planToken({ ...observed, problem });
     await this.#updateStatus(token, status, signal);
-    return again(Math.min(plan.lookAgainMs ?? Infinity, RESYNC_MS));
+    return again(Math.min(plan.requeueAfterMs ?? Infinity, RESYNC_MS));
   };
 
   #loadedKeyGeneration(cluster: SlurmClusterObject | undefined): number | undefined {

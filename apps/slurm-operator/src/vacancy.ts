@@ -11,7 +11,7 @@ export class Vacancy {
   #hasExisted = false;
   #since: Instant | undefined;
 
-  saw(exists: boolean, now: Instant): void {
+  observe(exists: boolean, now: Instant): void {
     if (exists) {
       this.#hasExisted = true;
       this.#since = undefined;

@@ -1,17 +1,17 @@
 import { SlurmClusterSpecSchema, type SlurmConfig } from "@cluster-os/api";
 import { hashOfFiles, managedClusterOf, renderConfig } from "@cluster-os/slurm";
 import { expect } from "chai";
-import { judgeAccounting } from "../src/plan/accounting.ts";
+import { evaluateAccounting } from "../src/plan/accounting.ts";
 import { withServices } from "../src/plan/config.ts";
-import type { Machine } from "../src/plan/machine.ts";
-import { machine } from "./fixtures.ts";
+import type { NodeInfo } from "../src/plan/node-info.ts";
+import { nodeInfo } from "./fixtures.ts";
 
-const UPGRADED = machine("a", { accounting: "Stopped" }, { hasStorage: true });
-const OLD = machine("b");
+const UPGRADED = nodeInfo("a", { accounting: "Stopped" }, { hasStorage: true });
+const OLD = nodeInfo("b");
 
-function plan(written: object, nodeInfos: readonly Machine[], present?: SlurmConfig) {
+function plan(written: object, nodeInfos: readonly NodeInfo[], present?: SlurmConfig) {
   const spec = SlurmClusterSpecSchema.parse(written);
-  return withServices(renderConfig("default", spec, []), { spec, machines: nodeInfos }, present);
+  return withServices(renderConfig("default", spec, []), { spec, nodeInfos }, present);
 }
 
 describe("the managed database", () => {
@@ -38,10 +38,10 @@ describe("the managed database", () => {
   });
 
   it("has a condition that names what is missing", () => {
-    const controllers = [undefined, OLD, UPGRADED, machine("a", { accounting: "Running" })];
-    const reasons = controllers.map((controller) => judgeAccounting("Managed", controller)?.reason);
+    const controllers = [undefined, OLD, UPGRADED, nodeInfo("a", { accounting: "Running" })];
+    const reasons = controllers.map((controller) => evaluateAccounting("Managed", controller)?.reason);
     expect(reasons).to.deep.equal(["NoController", "NotInstalled", "DatabaseDown", "Running"]);
-    expect(judgeAccounting("NoStorage", UPGRADED)).to.equal(undefined);
+    expect(evaluateAccounting("NoStorage", UPGRADED)).to.equal(undefined);
   });
 });
 

@@ -1,7 +1,7 @@
 import { CONFINEMENT_DRAIN, renderConfig } from "@cluster-os/slurm";
 import { expect } from "chai";
 import { planConfinement, withSwitchDrains, type ConfinementObserved } from "../src/plan/confinement.ts";
-import { machine } from "./fixtures.ts";
+import { nodeInfo } from "./fixtures.ts";
 
 const OFF = renderConfig("default", {}, []);
 const ON = renderConfig("default", { jobConfinement: "Enabled" }, []);
@@ -23,7 +23,7 @@ function plan(
     desired: "Enabled",
     published: OFF,
     status: { jobConfinement: { mode: "Disabled" } },
-    machines: [machine("n-a", { configHash, controller })],
+    nodeInfos: [nodeInfo("n-a", { configHash, controller })],
     nodes: [{ ...OLD_NODE, topology: { sockets: 1, cores: 2 } }],
     holder: "n-a",
     ...change,
@@ -57,7 +57,7 @@ describe("the switch of job confinement", () => {
       plan({}, { available: 1 }),
       plan({}, { drained: false }),
       plan({ holder: undefined }),
-      plan({ machines: [machine("n-a")] }),
+      plan({ nodeInfos: [nodeInfo("n-a")] }),
     ];
     for (const one of plans) expect(one).to.include({ render: "Disabled", drainsAll: true });
   });
@@ -74,7 +74,7 @@ describe("the switch of job confinement", () => {
 
   it("keeps a node's other drain reason", () => {
     const cordoned = { node: "n-a", reason: "cluster-os: cordoned in Kubernetes" };
-    const { drains } = withSwitchDrains(plan({}), [cordoned], [machine("n-a"), machine("n-b")]);
+    const { drains } = withSwitchDrains(plan({}), [cordoned], [nodeInfo("n-a"), nodeInfo("n-b")]);
     expect(drains).to.deep.equal([cordoned, { node: "n-b", reason: CONFINEMENT_DRAIN }]);
   });
 });

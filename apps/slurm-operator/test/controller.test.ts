@@ -2,9 +2,13 @@ import type { SlurmLease } from "@cluster-os/api";
 import { expect } from "chai";
 import fc from "fast-check";
 import { planController, type ControllerObserved } from "../src/plan/controller.ts";
-import { copy, lease, machine, NOW, POLICY } from "./fixtures.ts";
+import { replicaStatus, lease, nodeInfo, NOW, POLICY } from "./fixtures.ts";
 
-const HEALTHY = [machine("n-a", copy(4, 9, true)), machine("n-b", copy(4, 9)), machine("n-c", copy(4, 8))];
+const HEALTHY = [
+  nodeInfo("n-a", replicaStatus(4, 9, true)),
+  nodeInfo("n-b", replicaStatus(4, 9)),
+  nodeInfo("n-c", replicaStatus(4, 8)),
+];
 const NAMES = ["n-a", "n-b", "n-c"];
 const offline = { isReady: false, since: NOW - 1000 };
 const { holder: _, ...free } = lease();
@@ -16,38 +20,38 @@ describe("planController", () => {
   })[] = [
     {
       name: "nominates no node while none is ready",
-      machines: [machine("n-a", {}, offline)],
+      nodeInfos: [nodeInfo("n-a", {}, offline)],
       lease: undefined,
       expected: undefined,
     },
     {
       name: "nominates no node if SLURM is not installed",
-      machines: [machine("n-a", {}, { slurm: undefined })],
+      nodeInfos: [nodeInfo("n-a", {}, { slurm: undefined })],
       lease: undefined,
       expected: undefined,
     },
     {
       name: "nominates a node with SLURM, and ignores the others",
-      machines: [machine("n-a", {}, { slurm: undefined }), machine("n-b")],
+      nodeInfos: [nodeInfo("n-a", {}, { slurm: undefined }), nodeInfo("n-b")],
       lease: undefined,
       expected: { holder: "n-b", replicas: ["n-b"] },
     },
     {
       name: "stops electing once SLURM is removed from every node",
-      machines: NAMES.map((name) => machine(name, {}, { slurm: undefined })),
-      isSilent: true,
+      nodeInfos: NAMES.map((name) => nodeInfo(name, {}, { slurm: undefined })),
+      isExpired: true,
       lease: lease({ mayFound: true }),
       expected: undefined,
     },
     {
       name: "nominates the first of several new nodes, and allows it to bootstrap",
-      machines: [machine("n-b"), machine("n-a"), machine("n-c")],
+      nodeInfos: [nodeInfo("n-b"), nodeInfo("n-a"), nodeInfo("n-c")],
       lease: undefined,
       expected: { epoch: 1, holder: "n-a", replicas: ["n-a", "n-b", "n-c"], mayFound: true },
     },
     {
       name: "uses one replica for two nodes, because two tolerate no more failures",
-      machines: [machine("n-a"), machine("n-b")],
+      nodeInfos: [nodeInfo("n-a"), nodeInfo("n-b")],
       lease: undefined,
       expected: { replicas: ["n-a"] },
     },
@@ -59,18 +63,18 @@ describe("planController", () => {
     { name: "changes nothing in a healthy cluster", expected: undefined },
     {
       name: "retains a holder that renews, regardless of its ClusterNode",
-      machines: [machine("n-a", copy(4, 9, true), offline), ...HEALTHY.slice(1)],
+      nodeInfos: [nodeInfo("n-a", replicaStatus(4, 9, true), offline), ...HEALTHY.slice(1)],
       expected: undefined,
     },
     {
       name: "nominates the newest replica when the Lease expires",
-      isSilent: true,
+      isExpired: true,
       expected: { epoch: 5, holder: "n-b", replicas: ["n-a", "n-b", "n-c"] },
     },
     {
       name: "prefers a later epoch to a higher sequence",
-      isSilent: true,
-      machines: [HEALTHY[0]!, machine("n-b", copy(3, 99)), machine("n-c", copy(4, 1))],
+      isExpired: true,
+      nodeInfos: [HEALTHY[0]!, nodeInfo("n-b", replicaStatus(3, 99)), nodeInfo("n-c", replicaStatus(4, 1))],
       expected: { holder: "n-c" },
     },
     {
@@ -80,28 +84,28 @@ describe("planController", () => {
     },
     {
       name: "nominates no node without a majority of the replicas",
-      isSilent: true,
-      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(4, 8), offline)],
+      isExpired: true,
+      nodeInfos: [HEALTHY[0]!, HEALTHY[1]!, nodeInfo("n-c", replicaStatus(4, 8), offline)],
       expected: undefined,
     },
     {
       name: "counts the replica of a Ready holder whose Lease expired long ago, but nominates another node",
-      isSilent: true,
-      isSilentLong: true,
-      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(4, 8), offline)],
+      isExpired: true,
+      isLongExpired: true,
+      nodeInfos: [HEALTHY[0]!, HEALTHY[1]!, nodeInfo("n-c", replicaStatus(4, 8), offline)],
       expected: { epoch: 5, holder: "n-b" },
     },
     {
       name: "does not count a node outside the replica set towards the majority",
-      isSilent: true,
-      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(4, 8), offline), machine("n-d")],
+      isExpired: true,
+      nodeInfos: [HEALTHY[0]!, HEALTHY[1]!, nodeInfo("n-c", replicaStatus(4, 8), offline), nodeInfo("n-d")],
       expected: undefined,
     },
     {
       name: "nominates the only replica again in a new epoch",
-      isSilent: true,
+      isExpired: true,
       lease: lease({ replicas: ["n-a"] }),
-      machines: [HEALTHY[0]!],
+      nodeInfos: [HEALTHY[0]!],
       expected: { epoch: 5, holder: "n-a" },
     },
     {
@@ -112,45 +116,45 @@ describe("planController", () => {
     {
       name: "first gives a preferred node a replica, replacing the least preferred one",
       policy: { ...POLICY, preference: ["n-d", "n-c"] },
-      machines: [...HEALTHY, machine("n-d")],
+      nodeInfos: [...HEALTHY, nodeInfo("n-d")],
       expected: { epoch: 4, holder: "n-a", replicas: ["n-a", "n-c", "n-d"] },
     },
     {
       name: "replaces an offline replica with a preferred node",
       policy: { ...POLICY, preference: ["n-d"] },
-      machines: [HEALTHY[0]!, machine("n-b", copy(4, 9), offline), HEALTHY[2]!, machine("n-d")],
+      nodeInfos: [HEALTHY[0]!, nodeInfo("n-b", replicaStatus(4, 9), offline), HEALTHY[2]!, nodeInfo("n-d")],
       expected: { epoch: 4, holder: "n-a", replicas: ["n-a", "n-c", "n-d"] },
     },
     {
       name: "replaces no replica with a preferred node that is cordoned",
       policy: { ...POLICY, preference: ["n-d"] },
-      machines: [...HEALTHY, machine("n-d", {}, { isCordoned: true })],
+      nodeInfos: [...HEALTHY, nodeInfo("n-d", {}, { isCordoned: true })],
       expected: undefined,
     },
     {
       name: "requests no handover to a lagging node",
       policy: { ...POLICY, preference: ["n-c"] },
-      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(3, 8))],
+      nodeInfos: [HEALTHY[0]!, HEALTHY[1]!, nodeInfo("n-c", replicaStatus(3, 8))],
       expected: undefined,
     },
     {
       name: "requests a handover from a cordoned holder",
-      machines: [{ ...HEALTHY[0]!, isCordoned: true }, ...HEALTHY.slice(1)],
+      nodeInfos: [{ ...HEALTHY[0]!, isCordoned: true }, ...HEALTHY.slice(1)],
       expected: { isReleaseWanted: true },
     },
     {
       name: "replaces a replica that has been offline for long",
-      machines: [
+      nodeInfos: [
         HEALTHY[0]!,
         HEALTHY[1]!,
-        machine("n-c", copy(4, 8), { isReady: false, since: NOW - 400_000 }),
-        machine("n-d"),
+        nodeInfo("n-c", replicaStatus(4, 8), { isReady: false, since: NOW - 400_000 }),
+        nodeInfo("n-d"),
       ],
       expected: { epoch: 4, holder: "n-a", replicas: ["n-a", "n-b", "n-d"] },
     },
     {
       name: "waits for a replica that has been offline briefly",
-      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(4, 8), offline), machine("n-d")],
+      nodeInfos: [HEALTHY[0]!, HEALTHY[1]!, nodeInfo("n-c", replicaStatus(4, 8), offline), nodeInfo("n-d")],
       expected: undefined,
     },
     {
@@ -168,10 +172,10 @@ describe("planController", () => {
     it(name, () => {
       const observed: ControllerObserved = {
         policy: POLICY,
-        machines: HEALTHY,
+        nodeInfos: HEALTHY,
         lease: lease(),
-        isSilent: false,
-        isSilentLong: false,
+        isExpired: false,
+        isLongExpired: false,
         nowMs: NOW,
         ...overrides,
       };
@@ -193,7 +197,7 @@ describe("planController", () => {
     .uniqueArray(anyNode, { selector: ({ name }) => name })
     .map((all) =>
       all.map(({ name, isReady, isCordoned, epoch, sequence, hasCopy: hasReplica }) =>
-        machine(name, hasReplica ? copy(epoch, sequence) : {}, { isReady, isCordoned, since: NOW }),
+        nodeInfo(name, hasReplica ? replicaStatus(epoch, sequence) : {}, { isReady, isCordoned, since: NOW }),
       ),
     );
   const anyLease = fc.record({
@@ -215,16 +219,16 @@ describe("planController", () => {
         for (let pass = 0; pass < 10; pass += 1) {
           // Every desired replica catches up, and the holder releases the Lease on request.
           const nodeInfos = names.map((name) =>
-            machine(name, present.replicas.includes(name) ? copy(present.epoch, pass) : {}),
+            nodeInfo(name, present.replicas.includes(name) ? replicaStatus(present.epoch, pass) : {}),
           );
           const { isReleaseWanted, holder: _, ...rest } = present;
           const seen = isReleaseWanted ? { ...rest, isReleaseWanted: false } : present;
           const action = planController({
             policy,
-            machines: nodeInfos,
+            nodeInfos,
             lease: seen,
-            isSilent: false,
-            isSilentLong: false,
+            isExpired: false,
+            isLongExpired: false,
             nowMs: NOW,
           });
           if (action === undefined) break;
@@ -243,10 +247,10 @@ describe("planController", () => {
       fc.property(anyNodes, anyLease, fc.boolean(), (nodeInfos, present, isExpired) => {
         const action = planController({
           policy: POLICY,
-          machines: nodeInfos,
+          nodeInfos,
           lease: present,
-          isSilent: isExpired,
-          isSilentLong: false,
+          isExpired,
+          isLongExpired: false,
           nowMs: NOW,
         });
         if (action === undefined) return;
@@ -263,14 +267,14 @@ describe("planController", () => {
       fc.property(anyNodes, anyLease, fc.boolean(), (nodeInfos, present, isExpired) => {
         const observed = {
           policy: POLICY,
-          machines: nodeInfos,
-          isSilentLong: false,
+          nodeInfos,
+          isLongExpired: false,
           nowMs: NOW,
         } satisfies Partial<ControllerObserved>;
-        let action = planController({ ...observed, lease: present, isSilent: isExpired });
+        let action = planController({ ...observed, lease: present, isExpired });
         // A nomination, a replica set change and a handover request can each occur at most once.
         for (let written = 0; action !== undefined && written < 3; written += 1)
-          action = planController({ ...observed, lease: action.lease, isSilent: false });
+          action = planController({ ...observed, lease: action.lease, isExpired: false });
         expect(action).to.equal(undefined);
       }),
     );

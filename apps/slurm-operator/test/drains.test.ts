@@ -5,11 +5,11 @@ import {
   type ClusterNodeStatus,
 } from "@cluster-os/api";
 import { expect } from "chai";
-import { keepOfClusterNode } from "../src/keep.ts";
+import { trimClusterNode } from "../src/trim.ts";
 import { planController, type ControllerObserved } from "../src/plan/controller.ts";
 import { desiredDrains } from "../src/plan/drains.ts";
-import { machineOf } from "../src/plan/machine.ts";
-import { copy, lease, NOW, POLICY } from "./fixtures.ts";
+import { nodeInfoOf } from "../src/plan/node-info.ts";
+import { replicaStatus, lease, NOW, POLICY } from "./fixtures.ts";
 
 const condition = (type: string, isTrue: boolean, reason: string) =>
   ({
@@ -37,7 +37,7 @@ function withRoles(object: ClusterNodeObject, ...roles: string[]): ClusterNodeOb
 }
 
 const nodeInfosOf = (nodes: ClusterNodeObject[]) =>
-  nodes.map((one) => machineOf(keepOfClusterNode(one), false));
+  nodes.map((one) => nodeInfoOf(trimClusterNode(one), false));
 
 function drains(...nodes: ClusterNodeObject[]): string[] {
   const nodeInfos = nodeInfosOf(nodes);
@@ -71,12 +71,12 @@ describe("drains and storage", () => {
 describe("spec.roles", () => {
   const observed = {
     policy: POLICY,
-    isSilent: false,
-    isSilentLong: false,
+    isExpired: false,
+    isLongExpired: false,
     nowMs: NOW,
   } satisfies Partial<ControllerObserved>;
   const first = (...nodes: ClusterNodeObject[]) =>
-    planController({ ...observed, machines: nodeInfosOf(nodes), lease: undefined })?.lease;
+    planController({ ...observed, nodeInfos: nodeInfosOf(nodes), lease: undefined })?.lease;
 
   it("drains a node without slurm-worker, which stays a member", () => {
     const storing = withRoles(node("n-a"), "storage");
@@ -100,15 +100,13 @@ describe("spec.roles", () => {
   });
 
   it("moves the controller off a node that loses the role", () => {
-    const replica = (name: string) => node(name, undefined, { slurm: copy(4, 1) });
+    const replica = (name: string) => node(name, undefined, { slurm: replicaStatus(4, 1) });
     const nodeInfos = nodeInfosOf([
       withRoles(replica("n-a"), "slurm-worker"),
       replica("n-b"),
       replica("n-c"),
     ]);
-    expect(
-      planController({ ...observed, machines: nodeInfos, lease: lease() })?.lease.isReleaseWanted,
-    ).to.equal(true);
+    expect(planController({ ...observed, nodeInfos, lease: lease() })?.lease.isReleaseWanted).to.equal(true);
   });
 
   it("ignores the roles if they leave no candidate", () => {

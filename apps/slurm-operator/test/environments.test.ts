@@ -4,11 +4,11 @@ import {
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
 import { expect } from "chai";
-import { keepOfEnvironment } from "../src/keep.ts";
+import { trimEnvironment } from "../src/trim.ts";
 import { environmentProblemOf, oldVersionsInUse } from "../src/plan/environments.ts";
 
 const OLD = "1".repeat(16);
-const SCIENCE: SoftwareEnvironmentObject = keepOfEnvironment({
+const SCIENCE: SoftwareEnvironmentObject = trimEnvironment({
   apiVersion: SOFTWARE_ENVIRONMENT_API_VERSION,
   kind: "SoftwareEnvironment",
   metadata: { name: "science" },

@@ -1,10 +1,14 @@
 import type { SlurmClusterSpec, SlurmLease, SlurmNodeStatus } from "@cluster-os/api";
-import type { Machine } from "../src/plan/machine.ts";
+import type { NodeInfo } from "../src/plan/node-info.ts";
 
 export const NOW = Date.parse("2026-06-01T12:00:00Z");
 
 /** Returns a node that by default is healthy and has key generation 1. */
-export function machine(name: string, slurm: SlurmNodeStatus = {}, change: Partial<Machine> = {}): Machine {
+export function nodeInfo(
+  name: string,
+  slurm: SlurmNodeStatus = {},
+  change: Partial<NodeInfo> = {},
+): NodeInfo {
   return {
     name,
     address: undefined,
@@ -20,13 +24,17 @@ export function machine(name: string, slurm: SlurmNodeStatus = {}, change: Parti
 }
 
 /** Returns the SLURM status of a node that has a state replica. */
-export function copy(epoch: number, sequence: number, running = false): SlurmNodeStatus {
+export function replicaStatus(epoch: number, sequence: number, running = false): SlurmNodeStatus {
   const replicated = running ? { replicatedSequence: sequence } : {};
   return { controller: { epoch, running, replica: { epoch, sequence }, ...replicated } };
 }
 
 /** Like `replicaStatus`, but includes the replica set that the replica reports. */
-export function copyAmong(members: readonly string[], epoch: number, sequence: number): SlurmNodeStatus {
+export function replicaStatusIn(
+  members: readonly string[],
+  epoch: number,
+  sequence: number,
+): SlurmNodeStatus {
   return { controller: { epoch, running: false, replica: { epoch, sequence }, members: [...members] } };
 }
 

@@ -1,15 +1,15 @@
 import { slurmKeysObject, type SlurmKeys } from "@cluster-os/api";
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
-import { keysAfter } from "../src/keys-after.ts";
+import { applyKeysAction } from "../src/apply-keys-action.ts";
 import {
-  leftBehind,
-  nextKeysLookMs,
+  nodesWithStaleKey,
+  keysRequeueMs,
   planKeys,
   type KeysAction,
   type KeysObserved,
 } from "../src/plan/keys.ts";
-import { machine, NOW } from "./fixtures.ts";
+import { nodeInfo, NOW } from "./fixtures.ts";
 
 const iso = (offsetMs: number): string => new Date(NOW + offsetMs).toISOString();
 const key = (generation: number, madeAt = iso(-1000)) => ({
@@ -51,76 +51,76 @@ describe("planKeys", () => {
     {
       name: "waits until every ready node has the staged key",
       keys: staged,
-      machines: [machine("n-a", has(1, 2)), machine("n-b", has(1))],
+      nodeInfos: [nodeInfo("n-a", has(1, 2)), nodeInfo("n-b", has(1))],
       expected: undefined,
     },
     {
       name: "stops waiting after a minute, because the old key may be compromised",
       keys: { ...staged, next: key(2, iso(-60_000)) },
-      machines: [machine("n-a", has(1, 2)), machine("n-b", has(1))],
+      nodeInfos: [nodeInfo("n-a", has(1, 2)), nodeInfo("n-b", has(1))],
       expected: { kind: "switch", at: iso(5000) },
     },
     {
       name: "gives a node that just became ready the full minute",
       keys: { ...staged, next: key(2, iso(-60_000)) },
-      machines: [machine("n-a", has(1, 2)), machine("n-b", has(1), { since: NOW - 1000 })],
+      nodeInfos: [nodeInfo("n-a", has(1, 2)), nodeInfo("n-b", has(1), { since: NOW - 1000 })],
       expected: undefined,
     },
     {
       name: "does not wait for an offline node",
       keys: staged,
-      machines: [machine("n-a", has(1, 2)), machine("n-b", has(1), { isReady: false })],
+      nodeInfos: [nodeInfo("n-a", has(1, 2)), nodeInfo("n-b", has(1), { isReady: false })],
       expected: { kind: "switch", at: iso(5000) },
     },
     {
       name: "does not wait for a node without SLURM",
       keys: staged,
-      machines: [machine("n-a", has(1, 2)), machine("n-b", {}, { slurm: undefined })],
+      nodeInfos: [nodeInfo("n-a", has(1, 2)), nodeInfo("n-b", {}, { slurm: undefined })],
       expected: { kind: "switch" },
     },
     {
       name: "stages another key if a node is revoked during a rotation",
       keys: staged,
       revocations: "abc",
-      machines: [machine("n-a", has(1, 2))],
+      nodeInfos: [nodeInfo("n-a", has(1, 2))],
       expected: { kind: "stage", generation: 3 },
     },
     {
       name: "does nothing before the switch time",
       keys: switched(1),
-      machines: [machine("n-a", has(1, 2))],
+      nodeInfos: [nodeInfo("n-a", has(1, 2))],
       expected: undefined,
     },
     {
       name: "promotes the key once all nodes have switched",
       keys: switched(-1),
-      machines: [machine("n-a", has(2))],
+      nodeInfos: [nodeInfo("n-a", has(2))],
       expected: { kind: "promote" },
     },
     {
       name: "waits for a node that has not switched",
       keys: switched(-1),
-      machines: [machine("n-a", has(1, 2))],
+      nodeInfos: [nodeInfo("n-a", has(1, 2))],
       expected: undefined,
     },
     {
       name: "stops waiting for the switch after a minute",
       keys: switched(-60_000),
-      machines: [machine("n-a", has(1, 2))],
+      nodeInfos: [nodeInfo("n-a", has(1, 2))],
       expected: { kind: "promote" },
     },
     {
       name: "retains the old key during the overlap of auth/slurm",
       auth: "slurm",
       keys: switched(-60_000),
-      machines: [machine("n-a", has(2))],
+      nodeInfos: [nodeInfo("n-a", has(2))],
       expected: undefined,
     },
     {
       name: "promotes the key after the overlap",
       auth: "slurm",
       keys: switched(-120_000),
-      machines: [machine("n-a", has(2))],
+      nodeInfos: [nodeInfo("n-a", has(2))],
       expected: { kind: "promote" },
     },
   ];
@@ -132,7 +132,7 @@ describe("planKeys", () => {
         rotationSeconds: 3600,
         asked: "",
         revocations: "",
-        machines: [machine("n-a")],
+        nodeInfos: [nodeInfo("n-a")],
         nowMs: NOW,
         patience: 1,
         ...inputs,
@@ -144,22 +144,22 @@ describe("planKeys", () => {
   }
 
   for (const { name, nodes, expected } of [
-    { name: "excludes a node that uses the key", nodes: [machine("n-a", has(2))], expected: [] },
-    { name: "excludes a node that has the key staged", nodes: [machine("n-a", has(1, 2))], expected: [] },
+    { name: "excludes a node that uses the key", nodes: [nodeInfo("n-a", has(2))], expected: [] },
+    { name: "excludes a node that has the key staged", nodes: [nodeInfo("n-a", has(1, 2))], expected: [] },
     {
       name: "includes a node that lacks the key",
-      nodes: [machine("n-a", has(1)), machine("n-b", has(2))],
+      nodes: [nodeInfo("n-a", has(1)), nodeInfo("n-b", has(2))],
       expected: ["n-a"],
     },
     {
       name: "excludes a node without any key, which runs no jobs anyway",
-      nodes: [machine("n-a", {}, { slurm: {} })],
+      nodes: [nodeInfo("n-a", {}, { slurm: {} })],
       expected: [],
     },
-    { name: "excludes an offline node", nodes: [machine("n-a", has(1), { isReady: false })], expected: [] },
+    { name: "excludes an offline node", nodes: [nodeInfo("n-a", has(1), { isReady: false })], expected: [] },
     {
       name: "excludes a node that just became ready",
-      nodes: [machine("n-a", has(1), { since: NOW - 1000 })],
+      nodes: [nodeInfo("n-a", has(1), { since: NOW - 1000 })],
       expected: [],
     },
   ]) {
@@ -169,7 +169,9 @@ describe("planKeys", () => {
         { ...one, next: old },
         { ...one, current: old },
       ])
-        expect(leftBehind({ keys, machines: nodes, nowMs: NOW, patience: 1 })).to.deep.equal(expected);
+        expect(nodesWithStaleKey({ keys, nodeInfos: nodes, nowMs: NOW, patience: 1 })).to.deep.equal(
+          expected,
+        );
     });
   }
 
@@ -181,7 +183,7 @@ describe("planKeys", () => {
       asked: "",
       revocations: "",
     } as const;
-    expect(nextKeysLookMs({ ...waiting, machines: [], nowMs: NOW, patience: 1 })).to.equal(59_000);
+    expect(keysRequeueMs({ ...waiting, nodeInfos: [], nowMs: NOW, patience: 1 })).to.equal(59_000);
   });
 
   it("requeues when the rotation is due, and at least hourly", () => {
@@ -189,26 +191,25 @@ describe("planKeys", () => {
       keys: one,
       asked: "",
       revocations: "",
-      machines: [],
+      nodeInfos: [],
       nowMs: NOW,
       patience: 1,
     } satisfies Partial<KeysObserved>;
-    const requeueMs = (rotationSeconds: number) =>
-      nextKeysLookMs({ ...idle, auth: "munge", rotationSeconds });
+    const requeueMs = (rotationSeconds: number) => keysRequeueMs({ ...idle, auth: "munge", rotationSeconds });
     expect([60, 86_400, Infinity].map(requeueMs)).to.deep.equal([59_000, 3_600_000, 3_600_000]);
   });
 
   it("creates, stages, switches and promotes a key without exposing it in metadata or events", () => {
     const rng = seededRng(5);
     const inputs = { asked: "", revocations: "abc", nowMs: NOW };
-    let after = keysAfter({ kind: "create" }, { keys: undefined, ...inputs }, rng);
+    let after = applyKeysAction({ kind: "create" }, { keys: undefined, ...inputs }, rng);
     const first = after.keys;
     for (const action of [
       { kind: "stage", generation: 2, reason: "test" },
       { kind: "switch", at: iso(5000) },
       { kind: "promote" },
     ] as const) {
-      after = keysAfter(action, { keys: after.keys, ...inputs }, rng);
+      after = applyKeysAction(action, { keys: after.keys, ...inputs }, rng);
       const { metadata, data } = slurmKeysObject("default", after.keys);
       expect(JSON.stringify([metadata, after.reason, after.note])).not.to.contain(data.current);
     }

@@ -1,11 +1,11 @@
 import { expect } from "chai";
 import { desiredDrains } from "../src/plan/drains.ts";
-import type { Machine } from "../src/plan/machine.ts";
+import type { NodeInfo } from "../src/plan/node-info.ts";
 import { planMpiNetwork } from "../src/plan/mpi-network.ts";
-import { machine } from "./fixtures.ts";
+import { nodeInfo } from "./fixtures.ts";
 
-const on = (name: string, addresses: readonly string[], change: Partial<Machine> = {}) =>
-  machine(
+const on = (name: string, addresses: readonly string[], change: Partial<NodeInfo> = {}) =>
+  nodeInfo(
     name,
     { lanAddresses: addresses.map((address) => ({ address, subnet: address.replace(/\d+$/, "0/24") })) },
     change,
@@ -18,7 +18,7 @@ describe("planMpiNetwork", () => {
   });
 
   it("stays on the mesh while a node reports no address there, and names it", () => {
-    const { subnet, message } = planMpiNetwork([on("n-a", ["10.0.1.1"]), machine("n-old")]);
+    const { subnet, message } = planMpiNetwork([on("n-a", ["10.0.1.1"]), nodeInfo("n-old")]);
     expect(subnet).to.equal(undefined);
     expect(message).to.include("10.0.1.0/24 is reported by n-old;");
   });
@@ -27,22 +27,22 @@ describe("planMpiNetwork", () => {
     const nodes = [
       on("n-a", ["10.0.1.1"]),
       on("n-b", ["10.0.1.2"], { isGone: true }),
-      on("n-c", ["10.0.3.3"], { isSilent: true }),
+      on("n-c", ["10.0.3.3"], { isUnresponsive: true }),
     ];
     expect(planMpiNetwork(nodes)).to.deep.equal({ subnet: "10.0.1.0/24", addresses: ["10.0.1.1"] });
   });
 });
 
 describe("drains for health", () => {
-  const reasons = (...nodes: Machine[]) => desiredDrains(nodes, nodes, []).map(({ reason }) => reason);
-  const unresponsive = machine("n-b", {}, { isSilent: true });
+  const reasons = (...nodes: NodeInfo[]) => desiredDrains(nodes, nodes, []).map(({ reason }) => reason);
+  const unresponsive = nodeInfo("n-b", {}, { isUnresponsive: true });
 
   it("give the node's problem as the reason", () => {
-    expect(reasons(machine("n-a", { healthProblem: "full" }))).to.deep.equal(["cluster-os: full"]);
+    expect(reasons(nodeInfo("n-a", { healthProblem: "full" }))).to.deep.equal(["cluster-os: full"]);
   });
 
   it("include an unresponsive node, unless all nodes are unresponsive", () => {
-    expect(reasons(machine("n-a"), unresponsive)).to.deep.equal([
+    expect(reasons(nodeInfo("n-a"), unresponsive)).to.deep.equal([
       "cluster-os: the node has stopped reporting",
     ]);
     expect(reasons(unresponsive)).to.deep.equal([]);

@@ -2,18 +2,18 @@ import type { SlurmLease } from "@cluster-os/api";
 import { expect } from "chai";
 import fc from "fast-check";
 import { planController, type ControllerObserved } from "../src/plan/controller.ts";
-import { copyAmong, lease, machine, NOW, POLICY } from "./fixtures.ts";
+import { replicaStatusIn, lease, nodeInfo, NOW, POLICY } from "./fixtures.ts";
 
 const SET = ["n-a", "n-b", "n-c"];
-const HEALTHY = SET.map((name) => machine(name, copyAmong(SET, 4, 9)));
+const HEALTHY = SET.map((name) => nodeInfo(name, replicaStatusIn(SET, 4, 9)));
 
 function plan(overrides: Partial<ControllerObserved>): SlurmLease | undefined {
   const usual = {
     policy: POLICY,
-    machines: HEALTHY,
+    nodeInfos: HEALTHY,
     lease: lease(),
-    isSilent: false,
-    isSilentLong: false,
+    isExpired: false,
+    isLongExpired: false,
   } satisfies Partial<ControllerObserved>;
   return planController({ ...usual, nowMs: NOW, ...overrides })?.lease;
 }
@@ -21,8 +21,8 @@ function plan(overrides: Partial<ControllerObserved>): SlurmLease | undefined {
 describe("the replica set of the controller's state", () => {
   it("comes from the newest replica, as does the epoch, if the Lease is from an old etcd snapshot", () => {
     const replicas = ["n-a", "n-d", "n-e"];
-    const nodeInfos = replicas.map((name) => machine(name, copyAmong(replicas, 10, 1)));
-    expect(plan({ machines: nodeInfos, isSilent: true })).to.deep.include({
+    const nodeInfos = replicas.map((name) => nodeInfo(name, replicaStatusIn(replicas, 10, 1)));
+    expect(plan({ nodeInfos, isExpired: true })).to.deep.include({
       epoch: 11,
       holder: "n-d",
       replicas,
@@ -31,8 +31,8 @@ describe("the replica set of the controller's state", () => {
 
   it("replaces a node that has left immediately", () => {
     const left = { ...HEALTHY[2]!, isReady: false, isGone: true, since: NOW };
-    const nodeInfos = [...HEALTHY.with(2, left), machine("n-d")];
-    expect(plan({ machines: nodeInfos })?.replicas).to.deep.equal(["n-a", "n-b", "n-d"]);
+    const nodeInfos = [...HEALTHY.with(2, left), nodeInfo("n-d")];
+    expect(plan({ nodeInfos })?.replicas).to.deep.equal(["n-a", "n-b", "n-d"]);
   });
 
   it("is unchanged if the spec leaves no candidate", () => {
@@ -50,11 +50,10 @@ describe("the replica set of the controller's state", () => {
           const { replicas, epoch } = free;
           expect(replicas).to.include(holder);
           const nodeInfos = names.map((name) => {
-            const reported = replicas.includes(name) ? copyAmong(replicas, epoch, pass) : {};
-            return machine(name, reported, { isExcluded: isByLabels && !candidates.includes(name) });
+            const reported = replicas.includes(name) ? replicaStatusIn(replicas, epoch, pass) : {};
+            return nodeInfo(name, reported, { isExcluded: isByLabels && !candidates.includes(name) });
           });
-          present =
-            plan({ policy, machines: nodeInfos, lease: free.isReleaseWanted ? free : present }) ?? present;
+          present = plan({ policy, nodeInfos, lease: free.isReleaseWanted ? free : present }) ?? present;
           expect(replicas).to.include(present.holder);
         }
         expect(candidates).to.include.members([...present.replicas]);
@@ -65,26 +64,26 @@ describe("the replica set of the controller's state", () => {
 });
 
 describe("a permanently lost majority of the replicas", () => {
-  const nodeInfos = [machine("n-0"), HEALTHY[0]!];
+  const nodeInfos = [nodeInfo("n-0"), HEALTHY[0]!];
   const recovery = lease({ epoch: 10_004, replicas: ["n-a"], isRecovery: true });
 
   it("blocks elections, even if an administrator forced recovery from another epoch", () => {
-    expect(plan({ machines: nodeInfos, isSilent: true, recoverEpoch: 3 })).to.equal(undefined);
+    expect(plan({ nodeInfos, isExpired: true, recoverEpoch: 3 })).to.equal(undefined);
   });
 
   it("is abandoned on request: the running controller steps down, and the newest replica continues alone", () => {
-    expect(plan({ machines: nodeInfos, recoverEpoch: 4 })).to.include({ epoch: 4, isReleaseWanted: true });
-    expect(plan({ machines: nodeInfos, recoverEpoch: 4, isSilent: true })).to.deep.equal(recovery);
+    expect(plan({ nodeInfos, recoverEpoch: 4 })).to.include({ epoch: 4, isReleaseWanted: true });
+    expect(plan({ nodeInfos, recoverEpoch: 4, isExpired: true })).to.deep.equal(recovery);
   });
 
   it("is not abandoned if it has returned", () => {
-    expect(plan({ recoverEpoch: 4, isSilent: true })).to.deep.equal(lease({ epoch: 5, holder: "n-b" }));
+    expect(plan({ recoverEpoch: 4, isExpired: true })).to.deep.equal(lease({ epoch: 5, holder: "n-b" }));
   });
 
   it("is followed by a normal epoch once the holder has saved its state", () => {
-    expect(plan({ machines: nodeInfos, lease: recovery })).to.equal(undefined);
-    const saved = [machine("n-a", copyAmong(["n-a"], 10_004, 10))];
-    expect(plan({ machines: saved, lease: recovery })).to.deep.equal(
+    expect(plan({ nodeInfos, lease: recovery })).to.equal(undefined);
+    const saved = [nodeInfo("n-a", replicaStatusIn(["n-a"], 10_004, 10))];
+    expect(plan({ nodeInfos: saved, lease: recovery })).to.deep.equal(
       lease({ epoch: 10_004, replicas: ["n-a"] }),
     );
   });

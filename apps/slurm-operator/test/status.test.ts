@@ -1,7 +1,7 @@
 import { SlurmClusterStatusSchema } from "@cluster-os/api";
 import { expect } from "chai";
 import { planStatus, type StatusObserved } from "../src/plan/status.ts";
-import { copy, copyAmong, lease, machine } from "./fixtures.ts";
+import { replicaStatus, replicaStatusIn, lease, nodeInfo } from "./fixtures.ts";
 
 const keys = {
   current: { generation: 1, secret: new Uint8Array(128).fill(65), madeAt: "2026-01-01T00:00:00Z" },
@@ -10,7 +10,7 @@ const keys = {
   revocations: "",
 };
 const running = {
-  ...copy(4, 9, true),
+  ...replicaStatus(4, 9, true),
   configHash: "abc",
 };
 const reported = {
@@ -22,14 +22,18 @@ const reported = {
   },
 };
 const { replicatedSequence: _, ...stalled } = reported.controller;
-const HEALTHY = [machine("n-a", reported), machine("n-b", copy(4, 9)), machine("n-c", copy(4, 9))];
+const HEALTHY = [
+  nodeInfo("n-a", reported),
+  nodeInfo("n-b", replicaStatus(4, 9)),
+  nodeInfo("n-c", replicaStatus(4, 9)),
+];
 const observed: StatusObserved = {
   before: undefined,
   generation: 7,
-  machines: HEALTHY,
+  nodeInfos: HEALTHY,
   lease: lease(),
-  isSilent: false,
-  isSilentLong: false,
+  isExpired: false,
+  isLongExpired: false,
   config: { hash: "abc" },
   configError: undefined,
   keys,
@@ -55,19 +59,21 @@ describe("planStatus", () => {
     },
     {
       name: "replicas outside the agreed set do not count",
-      machines: ["n-a", "n-b", "n-c"].map((name) => machine(name, copyAmong(["n-a", "n-x", "n-y"], 4, 9))),
+      nodeInfos: ["n-a", "n-b", "n-c"].map((name) =>
+        nodeInfo(name, replicaStatusIn(["n-a", "n-x", "n-y"], 4, 9)),
+      ),
       expected: { StateReplicated: "False/NoMajority", FailoverReady: "False/Behind" },
     },
     {
       name: "no nodes yet",
-      machines: [],
+      nodeInfos: [],
       lease: undefined,
       keys: undefined,
       expected: { Ready: "False/NotInstalled", KeysSynced: "False/NoKeys" },
     },
     {
       name: "SLURM is not installed",
-      machines: [machine("n-a", {}, { slurm: undefined })],
+      nodeInfos: [nodeInfo("n-a", {}, { slurm: undefined })],
       lease: undefined,
       expected: {
         Ready: "False/NotInstalled",
@@ -77,22 +83,22 @@ describe("planStatus", () => {
     },
     {
       name: "no node with SLURM is ready",
-      machines: [machine("n-a", {}, { isReady: false })],
+      nodeInfos: [nodeInfo("n-a", {}, { isReady: false })],
       lease: undefined,
       expected: { Ready: "False/NoCandidate" },
     },
-    { name: "the Lease has expired", isSilent: true, expected: { ControllerAvailable: "False/Electing" } },
+    { name: "the Lease has expired", isExpired: true, expected: { ControllerAvailable: "False/Electing" } },
     {
       name: "the Lease has expired and there is no majority",
-      isSilent: true,
-      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", {}, { isReady: false })],
+      isExpired: true,
+      nodeInfos: [HEALTHY[0]!, HEALTHY[1]!, nodeInfo("n-c", {}, { isReady: false })],
       expected: { ControllerAvailable: "False/NoMajority" },
     },
     {
       name: "the Lease expired long ago, but the holder is Ready, so its replica counts",
-      isSilent: true,
-      isSilentLong: true,
-      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", {}, { isReady: false })],
+      isExpired: true,
+      isLongExpired: true,
+      nodeInfos: [HEALTHY[0]!, HEALTHY[1]!, nodeInfo("n-c", {}, { isReady: false })],
       expected: { ControllerAvailable: "False/Electing" },
     },
     {
@@ -102,19 +108,19 @@ describe("planStatus", () => {
     },
     {
       name: "a lagging replica prevents failover",
-      machines: [HEALTHY[0]!, HEALTHY[1]!, machine("n-c", copy(3, 1))],
+      nodeInfos: [HEALTHY[0]!, HEALTHY[1]!, nodeInfo("n-c", replicaStatus(3, 1))],
       expected: { StateReplicated: "True/Majority", FailoverReady: "False/Behind" },
     },
     {
       name: "the controller's node has stopped replicating, although all replicas have its epoch",
-      machines: [machine("n-a", { ...reported, controller: stalled }), HEALTHY[1]!, HEALTHY[2]!],
+      nodeInfos: [nodeInfo("n-a", { ...reported, controller: stalled }), HEALTHY[1]!, HEALTHY[2]!],
       expected: { Ready: "True/TakesJobs", StateReplicated: "False/Stalled", FailoverReady: "False/Stalled" },
     },
     {
       name: "a rejected configuration",
       config: { hash: "new" },
-      machines: [
-        machine("n-a", { ...reported, configRefused: { hash: "new", message: "no such plugin" } }),
+      nodeInfos: [
+        nodeInfo("n-a", { ...reported, configRefused: { hash: "new", message: "no such plugin" } }),
         ...HEALTHY.slice(1),
       ],
       expected: { ConfigApplied: "False/Refused", Ready: "True/TakesJobs" },
@@ -126,7 +132,7 @@ describe("planStatus", () => {
     },
     {
       name: "a node without the key",
-      machines: [...HEALTHY, machine("n-d", { keyGenerations: {} })],
+      nodeInfos: [...HEALTHY, nodeInfo("n-d", { keyGenerations: {} })],
       expected: { KeysSynced: "False/Missing" },
     },
     {
@@ -155,14 +161,14 @@ describe("planStatus", () => {
 
   it("drains a cordoned node, with the owner prefix in the reason", () => {
     const nodeInfos = [...HEALTHY.slice(0, 2), { ...HEALTHY[2]!, isCordoned: true }];
-    expect(planStatus({ ...observed, machines: nodeInfos }).drains).to.deep.equal([
+    expect(planStatus({ ...observed, nodeInfos }).drains).to.deep.equal([
       { node: "n-c", reason: "cluster-os: cordoned in Kubernetes" },
     ]);
   });
 
   it("drains a node that has left, to which SLURM would send jobs until it misses a ping", () => {
     const nodeInfos = [...HEALTHY.slice(0, 2), { ...HEALTHY[2]!, isReady: false, isGone: true }];
-    expect(planStatus({ ...observed, machines: nodeInfos }).drains).to.deep.equal([
+    expect(planStatus({ ...observed, nodeInfos }).drains).to.deep.equal([
       { node: "n-c", reason: "cluster-os: the node has left the cluster" },
     ]);
   });

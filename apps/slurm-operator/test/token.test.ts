@@ -17,7 +17,7 @@ const REQUEST: TokenObserved = {
   before: undefined,
   cluster: CLUSTER,
   keyGeneration: 5,
-  believedGeneration: 5,
+  loadedKeyGeneration: 5,
   nowMs: NOW,
 };
 const S = NOW / 1000;
@@ -28,7 +28,7 @@ const issued = planToken(REQUEST).status;
 
 describe("planToken", () => {
   it("issues a token with the requested lifetime to a declared user", () => {
-    const { claims, status, lookAgainMs } = planToken(REQUEST);
+    const { claims, status, requeueAfterMs: lookAgainMs } = planToken(REQUEST);
     expect(claims).to.deep.equal({ user: "ada", issuedAt: S, expiresAt: S + 3600 });
     expect(status).to.deep.include({
       user: "ada",
@@ -37,7 +37,10 @@ describe("planToken", () => {
       keyGeneration: 5,
       observedGeneration: 3,
     });
-    expect(readyOf({ claims, status, lookAgainMs })).to.include({ status: "True", reason: "Issued" });
+    expect(readyOf({ claims, status, requeueAfterMs: lookAgainMs })).to.include({
+      status: "True",
+      reason: "Issued",
+    });
     expect(lookAgainMs).to.equal((HOUR_MS * 2) / 3);
   });
 
@@ -51,7 +54,7 @@ describe("planToken", () => {
     { name: "at two thirds", change: { nowMs: NOW + (HOUR_MS * 2) / 3 }, isNew: true },
     {
       name: "the keys were rotated",
-      change: { nowMs: NOW + 1000, keyGeneration: 6, believedGeneration: 6 },
+      change: { nowMs: NOW + 1000, keyGeneration: 6, loadedKeyGeneration: 6 },
       isNew: true,
     },
     {
@@ -89,27 +92,27 @@ describe("planToken", () => {
     },
     {
       name: "no controller reports, and none has loaded a key",
-      observed: { ...REQUEST, believedGeneration: undefined },
+      observed: { ...REQUEST, loadedKeyGeneration: undefined },
       reason: "KeyPending",
     },
     {
       name: "no controller reports, and the last one had other keys",
-      observed: { ...pending, believedGeneration: undefined },
+      observed: { ...pending, loadedKeyGeneration: undefined },
       reason: "KeyPending",
     },
     {
       name: "no controller reports, and these keys were still pending",
-      observed: { ...pending, before: planToken(pending).status, believedGeneration: undefined },
+      observed: { ...pending, before: planToken(pending).status, loadedKeyGeneration: undefined },
       reason: "KeyPending",
     },
     {
       name: "the controller moves, and receives the key before it starts",
-      observed: { ...REQUEST, before: issued, believedGeneration: undefined },
+      observed: { ...REQUEST, before: issued, loadedKeyGeneration: undefined },
       reason: "Issued",
     },
     {
       name: "slurmctld has loaded the keys",
-      observed: { ...pending, before: planToken(pending).status, believedGeneration: 6 },
+      observed: { ...pending, before: planToken(pending).status, loadedKeyGeneration: 6 },
       reason: "Issued",
     },
   ];

@@ -17,7 +17,7 @@ import type { StorageContext, StoragePart } from "./context.ts";
 import { DiskReport, type DiskFacts } from "./disk-report.ts";
 import { exists, makeDirectory, readJson } from "./drivers/files.ts";
 import type { Host } from "./host.ts";
-import { mountedMarker } from "./mount/keeper.ts";
+import { mountedMarker } from "./mount/reconciler.ts";
 
 /** node-agent considers this agent dead when the report is a minute old. */
 const REWRITE_REPORT_MS = 15_000;

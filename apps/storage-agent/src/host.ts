@@ -3,14 +3,14 @@ import type { Units } from "@cluster-os/host";
 import type { Trigger } from "@cluster-os/reconcile";
 import type { CephCommand } from "@cluster-os/storage";
 
-export interface CephAnswer {
+export interface CephResponse {
   /** 0, or a negative errno. */
   readonly code: number;
   readonly output: Buffer;
   readonly message: string;
 }
 
-export type CephSend = (command: CephCommand) => Promise<CephAnswer>;
+export type CephSend = (command: CephCommand) => Promise<CephResponse>;
 
 export interface CephConnection extends Disposable {
   readonly send: CephSend;
@@ -72,7 +72,7 @@ export interface Host {
   /** Throws a {@link CephConnectError} if it cannot connect. */
   connectCeph(login: CephLogin): Promise<CephConnection>;
   /** The JSON response of a daemon's admin socket, or undefined if the daemon does not respond. */
-  askDaemon(socket: string, prefix: string, timeoutMs: number, args?: DaemonArguments): Promise<unknown>;
+  queryDaemon(socket: string, prefix: string, timeoutMs: number, args?: DaemonArguments): Promise<unknown>;
   hasAddress(address: string): boolean;
   readProc(name: "self/mountinfo" | "filesystems" | "partitions"): Promise<string>;
   diskSpace(path: string): Promise<{ totalBytes: number; freeBytes: number }>;

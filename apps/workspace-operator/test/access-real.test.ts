@@ -18,7 +18,7 @@ import { KubeMetrics } from "@cluster-os/kube/metrics";
 import { describeError, seededRng, silentLogger } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
-import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { addAccessController } from "../src/access/index.ts";
 import { addPodDefaultsController } from "../src/access/pod-defaults.ts";
@@ -83,7 +83,9 @@ describe("users' access to Kubernetes, on a real API server", function () {
         !(await admin.find(RESOURCES.serviceAccount, { name, namespace: USER_IDENTITIES_NAMESPACE })),
     );
   const change = async (name: string, spec: ClusterUserSpec) =>
-    done(await api.kubectl(["patch", "clusteruser", name, "--type=merge", "-p", JSON.stringify({ spec })]));
+    requireKubectlSuccess(
+      await api.kubectl(["patch", "clusteruser", name, "--type=merge", "-p", JSON.stringify({ spec })]),
+    );
 
   async function addWithKubeconfig(name: string, spec: ClusterUserSpec = {}): Promise<void> {
     const user = await admin.create(USERS, clusterUserObject(name, spec));
@@ -308,8 +310,10 @@ describe("users' access to Kubernetes, on a real API server", function () {
 
     it("admits kubectl run and kubectl debug", async () => {
       const asAda = { user: subjectOf("ada") };
-      done(await api.kubectl(["run", "run", "-n=user-ada", "--image=web"], asAda));
-      done(await api.kubectl(["debug", "run", "-n=user-ada", "--image=web", "--profile=baseline"]));
+      requireKubectlSuccess(await api.kubectl(["run", "run", "-n=user-ada", "--image=web"], asAda));
+      requireKubectlSuccess(
+        await api.kubectl(["debug", "run", "-n=user-ada", "--image=web", "--profile=baseline"]),
+      );
       expect((await specOf("run"))["securityContext"]).to.include(OWNER);
     });
 

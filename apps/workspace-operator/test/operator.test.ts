@@ -12,7 +12,7 @@ import { KubeMetrics } from "@cluster-os/kube/metrics";
 import { silentLogger, type LogFields, type Logger } from "@cluster-os/std";
 import { systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer, KubectlOptions } from "@cluster-os/tools/api-server";
-import { asAgent, connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { asAgent, connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { createOperator } from "../src/operator.ts";
 
@@ -69,8 +69,8 @@ describe("workspace-operator with the chart's permissions, on a real API server"
   }
 
   it("gives a user a UID, and publishes the account to the agents", async () => {
-    done(await api.kubectl(["create", "-f", "-"], { input: clusterUserObject("ada", {}) }));
-    done(
+    requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { input: clusterUserObject("ada", {}) }));
+    requireKubectlSuccess(
       await api.kubectl(["wait", "clusteruser/ada", "--for=jsonpath={.status.uid}=10000", "--timeout=60s"]),
     );
     await appears(`secret/${USER_ACCOUNTS_SECRET}`, asAgent(NODE));
@@ -86,7 +86,9 @@ describe("workspace-operator with the chart's permissions, on a real API server"
         conditions: [{ type: "Ready", status: "True", reason: "Ready", message: "", lastTransitionTime }],
       };
       const patch = `--patch=${JSON.stringify({ status })}`;
-      done(await api.kubectl(["patch", "clusternode", node, "--subresource=status", "--type=merge", patch]));
+      requireKubectlSuccess(
+        await api.kubectl(["patch", "clusternode", node, "--subresource=status", "--type=merge", patch]),
+      );
     }
     await appears("sharedfilesystem/default", { user: `system:node:${NODE}`, groups: ["system:nodes"] });
     await appears("storageclass/cluster-os");
@@ -115,7 +117,7 @@ describe("workspace-operator with the chart's permissions, on a real API server"
   const labelled = { name: "storage-node-x", namespace: NAMESPACE, labels: { [JOIN_KEY_LABEL]: "9" } };
 
   it("may create a volume in the shared file system", async () => {
-    done(await create(volume("/srv/cluster-os/volumes/pvc-1")));
+    requireKubectlSuccess(await create(volume("/srv/cluster-os/volumes/pvc-1")));
   });
 
   for (const [what, input, message] of [

@@ -45,7 +45,7 @@ export async function votersOf(api: ServerApi): Promise<ReadonlyMap<string, stri
 }
 
 /** Transfers etcd's leadership to the member on `node`, unless it already leads. Only the current leader accepts this call. */
-export async function lead(apis: readonly ServerApi[], node: string): Promise<void> {
+export async function transferEtcdLeadership(apis: readonly ServerApi[], node: string): Promise<void> {
   for (const api of apis) {
     const targetID = (await votersOf(api)).get(node);
     const status = await api.etcd<{ readonly leader: string; readonly header: { member_id: string } }>(

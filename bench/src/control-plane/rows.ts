@@ -1,12 +1,12 @@
 import { percentile } from "../latencies.ts";
-import type { Loss } from "./losses.ts";
+import type { Recovery } from "./failures.ts";
 
 /** The results for one kind of cluster. */
 export interface Measured {
   readonly subject: string;
   /** Seconds from power-on until all nodes of a new cluster are Ready. */
   readonly upS: readonly number[];
-  readonly losses: readonly Loss[];
+  readonly losses: readonly Recovery[];
   /** Milliseconds from power-on until all nodes of an existing cluster are Ready. */
   readonly cyclesMs: readonly number[];
 }

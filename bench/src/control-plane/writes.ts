@@ -16,7 +16,7 @@ export class WriteStream {
     this.#api = api;
   }
 
-  async begin(): Promise<void> {
+  async start(): Promise<void> {
     // The ConfigMap may exist from an earlier run.
     await this.#api.create(COLLECTION_PATH, OBJECT);
     if (!(await this.#write(0))) throw new Error("the API rejects writes before any failure was injected");
@@ -24,7 +24,7 @@ export class WriteStream {
   }
 
   /** Stops writing. Returns the longest gap between acknowledged writes since `fromMs` (performance.now()), in milliseconds. */
-  async end(fromMs: number): Promise<number> {
+  async stop(fromMs: number): Promise<number> {
     this.#isStopped = true;
     await this.#running;
     return longestGap(this.#acknowledgedAt, fromMs);

@@ -5,17 +5,22 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { delay, waitFor } from "@cluster-os/std/drivers";
 import { NO_USAGE, addUsage, parseUsage, type Usage } from "../daemons.ts";
-import { addressOf, type Contender, type Seat, type Told } from "./contender.ts";
+import {
+  addressOf,
+  type GossipImplementation,
+  type MemberConfig,
+  type MemberHandle,
+} from "./implementation.ts";
 
 export interface GroupOptions {
-  readonly contender: Contender;
+  readonly implementation: GossipImplementation;
   readonly size: number;
   readonly seed: number;
   readonly root: string;
 }
 
 /** The combined resource usage of a group's members over an idle interval. */
-export interface Rest {
+export interface IdleUsage {
   readonly seconds: number;
   readonly before: Usage;
   readonly after: Usage;
@@ -23,7 +28,7 @@ export interface Rest {
   readonly sent: number;
 }
 
-interface Member extends Told {
+interface Member extends MemberHandle {
   readonly process: ChildProcess;
   /** The other members that it considers alive. */
   readonly alive: Set<number>;
@@ -43,15 +48,15 @@ export function namespaceOf(number: number): string {
 
 /** A group of members of one implementation, each in its own namespace and initially without peers. Disposal kills them. */
 export class Group implements AsyncDisposable {
-  readonly #implementation: Contender;
+  readonly #implementation: GossipImplementation;
   readonly #members: Member[] = [];
   readonly #waiting = new Set<() => void>();
 
-  private constructor(implementation: Contender) {
+  private constructor(implementation: GossipImplementation) {
     this.#implementation = implementation;
   }
 
-  static async start({ contender: implementation, size, seed, root }: GroupOptions): Promise<Group> {
+  static async start({ implementation, size, seed, root }: GroupOptions): Promise<Group> {
     const group = new Group(implementation);
     // If any member fails to start, kill them all.
     await using cleanup = new AsyncDisposableStack();
@@ -60,10 +65,7 @@ export class Group implements AsyncDisposable {
     for (let number = 1; number <= size; number += 1) {
       const directory = join(root, `${implementation.name}-${seed}-m${number}`);
       await mkdir(directory, { recursive: true });
-      await group.#add(
-        { number, address: addressOf(number), folder: directory, seed, size },
-        () => (ready += 1),
-      );
+      await group.#add({ number, address: addressOf(number), directory, seed, size }, () => (ready += 1));
     }
     await group.#until("all members to start", () => ready === size);
     cleanup.move();
@@ -73,7 +75,7 @@ export class Group implements AsyncDisposable {
   /** Joins all members to the first. Returns the milliseconds until every member considers every other alive. */
   async join(): Promise<number> {
     const startedAt = performance.now();
-    await this.#implementation.join(this.#members.slice(1), this.#members[0]?.seat.address ?? "");
+    await this.#implementation.join(this.#members.slice(1), this.#members[0]?.config.address ?? "");
     const peerCount = this.#members.length - 1;
     await this.#until("all members to converge", () =>
       this.#members.every(({ alive }) => alive.size === peerCount),
@@ -84,7 +86,7 @@ export class Group implements AsyncDisposable {
   /** Waits until gossip about the joins has died down, so that it does not affect the next measurement. */
   async settle(): Promise<void> {
     const isQuiet = async (): Promise<boolean> => {
-      const { sent, seconds } = await this.rest(2);
+      const { sent, seconds } = await this.measureIdle(2);
       return sent / seconds / this.#members.length < QUIET_BYTES;
     };
     await waitFor(isQuiet, { what: `${this.#implementation.name} to become idle`, timeoutMs: TIMEOUT_MS });
@@ -94,7 +96,7 @@ export class Group implements AsyncDisposable {
   async kill(number: number): Promise<number> {
     const killedAt = performance.now();
     this.#find(number).process.kill("SIGKILL");
-    const others = this.#members.filter(({ seat: config }) => config.number !== number);
+    const others = this.#members.filter(({ config }) => config.number !== number);
     await this.#until("all members to detect the failure", () =>
       others.every(({ alive }) => !alive.has(number)),
     );
@@ -102,7 +104,7 @@ export class Group implements AsyncDisposable {
   }
 
   /** Measures the members' resource usage over an idle interval. */
-  async rest(seconds: number): Promise<Rest> {
+  async measureIdle(seconds: number): Promise<IdleUsage> {
     const [before, sentBefore] = [await this.#usage(), await this.#sent()];
     await delay(seconds * 1_000);
     return { seconds, before, after: await this.#usage(), sent: (await this.#sent()) - sentBefore };
@@ -121,7 +123,7 @@ export class Group implements AsyncDisposable {
     );
   }
 
-  async #add(config: Seat, onReady: () => void): Promise<void> {
+  async #add(config: MemberConfig, onReady: () => void): Promise<void> {
     const command = await this.#implementation.command(config);
     // `ip netns exec` execs the command, so this PID is the member's own and its usage can be read directly.
     const child = spawn("ip", ["netns", "exec", namespaceOf(config.number), ...command], {
@@ -129,10 +131,10 @@ export class Group implements AsyncDisposable {
     });
     const alive = new Set<number>();
     this.#members.push({
-      seat: config,
+      config,
       process: child,
       alive,
-      tell: (line) => child.stdin.write(`${line}\n`),
+      writeLine: (line) => child.stdin.write(`${line}\n`),
     });
     createInterface(child.stdout).on("line", (line) => {
       if (this.#implementation.isReady(line)) onReady();
@@ -165,7 +167,7 @@ export class Group implements AsyncDisposable {
   }
 
   #find(number: number): Member {
-    const member = this.#members.find(({ seat: config }) => config.number === number);
+    const member = this.#members.find(({ config }) => config.number === number);
     if (!member) throw new RangeError(`there is no member ${number}`);
     return member;
   }
@@ -191,7 +193,7 @@ export class Group implements AsyncDisposable {
       }),
     );
     return this.#members.reduce(
-      (sum, { seat: config }) => sum + (received.get(namespaceOf(config.number)) ?? NaN),
+      (sum, { config }) => sum + (received.get(namespaceOf(config.number)) ?? NaN),
       0,
     );
   }

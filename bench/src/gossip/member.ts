@@ -5,7 +5,7 @@
  *     node member.ts NUMBER SEED SIZE PORT
  */
 import { createInterface } from "node:readline";
-import { rehearse, type Member, type MembershipInput } from "@cluster-os/membership";
+import { warmUp, type Member, type MembershipInput } from "@cluster-os/membership";
 import { openNetwork } from "@cluster-os/membership/drivers";
 import { SimulatedMember } from "@cluster-os/simulator";
 import { seededRng, silentLogger } from "@cluster-os/std";
@@ -30,7 +30,7 @@ const network = await openNetwork({
   onDatagram: (from, bytes, byStream) => step({ kind: "datagram", from, bytes, byStream }),
 });
 // Warm up the protocol code, as bootstrap does during discovery.
-for (const _message of rehearse(seededRng(seed)));
+for (const _message of warmUp(seededRng(seed)));
 self.start(systemClock.now());
 step({ kind: "wake" });
 createInterface(process.stdin).on("line", (line) => step({ kind: "join", seeds: [line] }));

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { bundleEntries } from "@cluster-os/tools/bundle";
-import type { Contender, Seat, Told } from "./contender.ts";
+import type { GossipImplementation, MemberConfig, MemberHandle } from "./implementation.ts";
 
 const PROGRAM = join(import.meta.dirname, "member.ts");
 const UNIT = join(import.meta.dirname, "../../../infra/systemd/cluster-os-bootstrap.service");
@@ -20,9 +20,9 @@ export async function buildMember(directory: string): Promise<readonly string[]>
 }
 
 /** The production membership protocol and sockets, one process per member. `program` comes from {@link buildMember}. */
-export const ours = (program: readonly string[]): Contender => ({
+export const ours = (program: readonly string[]): GossipImplementation => ({
   name: "cluster-os",
-  command({ number, seed, size }: Seat): Promise<readonly string[]> {
+  command({ number, seed, size }: MemberConfig): Promise<readonly string[]> {
     const args = [number, seed, size, PORT].map(String);
     return Promise.resolve([...program, ...args]);
   },
@@ -31,8 +31,8 @@ export const ours = (program: readonly string[]): Contender => ({
     const match = /^(alive|failed) (\d+)$/.exec(line);
     return match ? { subject: Number(match[2]), isAlive: match[1] === "alive" } : undefined;
   },
-  join(members: readonly Told[], seed: string): Promise<void> {
-    for (const member of members) member.tell(`${seed}:${PORT}`);
+  join(members: readonly MemberHandle[], seed: string): Promise<void> {
+    for (const member of members) member.writeLine(`${seed}:${PORT}`);
     return Promise.resolve();
   },
 });

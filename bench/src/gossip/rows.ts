@@ -1,13 +1,13 @@
-import type { Rest } from "./group.ts";
+import type { IdleUsage } from "./group.ts";
 
 /** The results of one implementation at one group size. */
-export interface Score {
+export interface GossipResult {
   readonly name: string;
   readonly size: number;
   /** Milliseconds, one for each run. */
   readonly agreeMs: readonly number[];
   readonly deathKnownMs: readonly number[];
-  readonly rest: Rest;
+  readonly rest: IdleUsage;
 }
 
 export const TIME_HEADERS = [
@@ -21,7 +21,7 @@ export const TIME_HEADERS = [
 
 export const COST_HEADERS = ["members (1)", "", "sent (B/s)", "CPU (% of a core)", "PSS (MiB)", "RSS (MiB)"];
 
-export function timeRows(results: readonly Score[]): readonly (readonly string[])[] {
+export function timeRows(results: readonly GossipResult[]): readonly (readonly string[])[] {
   return results.map(({ name, size, agreeMs, deathKnownMs }) => [
     String(size),
     name,
@@ -32,7 +32,7 @@ export function timeRows(results: readonly Score[]): readonly (readonly string[]
 }
 
 /** Returns the idle cost per member. */
-export function costRows(results: readonly Score[]): readonly (readonly string[])[] {
+export function costRows(results: readonly GossipResult[]): readonly (readonly string[])[] {
   return results.map(({ name, size, rest: { seconds, before, after, sent } }) => [
     String(size),
     name,

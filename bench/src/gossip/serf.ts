@@ -3,14 +3,14 @@ import { writeFile } from "node:fs/promises";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { encode } from "@msgpack/msgpack";
-import type { Contender, Seat, Told } from "./contender.ts";
+import type { GossipImplementation, MemberConfig, MemberHandle } from "./implementation.ts";
 
 const RPC_PORT = 7373;
 /** Cluster-OS always encrypts gossip, so serf does too. */
 const KEY = Buffer.alloc(32, 7).toString("base64");
 
 /** HashiCorp's serf with its LAN defaults and encryption. Joins use its RPC (agent/ipc.go: unframed MessagePack). */
-export class Serf implements Contender {
+export class Serf implements GossipImplementation {
   readonly name = "serf 0.10.1";
   readonly #program: string;
 
@@ -18,7 +18,7 @@ export class Serf implements Contender {
     this.#program = program;
   }
 
-  async command({ number, address, folder: directory }: Seat): Promise<readonly string[]> {
+  async command({ number, address, directory }: MemberConfig): Promise<readonly string[]> {
     const file = join(directory, "serf.json");
     const config = {
       node_name: `m${number}`,
@@ -41,8 +41,8 @@ export class Serf implements Contender {
     return match ? { subject: Number(match[2]), isAlive: match[1] === "Join" } : undefined;
   }
 
-  async join(members: readonly Told[], seed: string): Promise<void> {
-    const connections = await Promise.all(members.map(({ seat }) => openRpc(seat.address)));
+  async join(members: readonly MemberHandle[], seed: string): Promise<void> {
+    const connections = await Promise.all(members.map(({ config: seat }) => openRpc(seat.address)));
     for (const connection of connections) {
       connection.write(encode({ Command: "join", Seq: 1 }));
       connection.write(encode({ Existing: [seed], Replay: false }));

@@ -35,7 +35,7 @@ export class Pool {
     }
   }
 
-  async end(): Promise<void> {
+  async close(): Promise<void> {
     await Promise.all(this.#workers.map((worker) => worker.terminate()));
   }
 }

@@ -1,20 +1,20 @@
-import type { Weather } from "./cells.ts";
-import type { FalseDeaths } from "./false-deaths.ts";
+import type { Scenario } from "./scenarios.ts";
+import type { FalsePositives } from "./false-positives.ts";
 import type { Times } from "./times.ts";
 
 /**
  * Returns one row per scenario: each variant's false positives with its reports in parentheses, then the reduction factor from
  * the first variant to the last.
  */
-export function falseDeathRows(
-  scenarios: readonly Weather[],
-  cells: readonly (readonly FalseDeaths[])[],
+export function falsePositiveRows(
+  scenarios: readonly Scenario[],
+  cells: readonly (readonly FalsePositives[])[],
 ): readonly (readonly string[])[] {
   return scenarios.map(({ name }, at) => {
     const row = cells[at] ?? [];
     return [
       name,
-      ...row.map(({ deaths, verdicts: reports }) => `${deaths} (${reports})`),
+      ...row.map(({ deaths, reports }) => `${deaths} (${reports})`),
       reduction(row[0]?.deaths ?? 0, row.at(-1)?.deaths ?? 0),
     ];
   });

@@ -14,7 +14,7 @@ export const ROLE = "role";
 const CHUNK = Buffer.alloc(256 * 1024);
 
 /** The configuration of one end's WireGuard device. Keys are in base64. */
-export interface TunnelWish {
+export interface TunnelConfig {
   readonly device: string;
   readonly privateKey: string;
   readonly listenPort: number;
@@ -25,7 +25,7 @@ export interface TunnelWish {
   };
 }
 
-export async function playRole([role, ...args]: readonly string[]): Promise<void> {
+export async function runRole([role, ...args]: readonly string[]): Promise<void> {
   if (role === "receive") await receive(args[0] ?? "", Number(args[1]), Number(args[2]));
   else if (role === "send") await send(args[0] ?? "", Number(args[1]));
   else if (role === "configure") await configure(args[0] ?? "", await text(process.stdin));
@@ -64,7 +64,7 @@ async function send(address: string, port: number): Promise<void> {
 }
 
 async function configure(implementation: string, input: string): Promise<void> {
-  const { device, privateKey, listenPort, peer } = JSON.parse(input) as TunnelWish;
+  const { device, privateKey, listenPort, peer } = JSON.parse(input) as TunnelConfig;
   const publicKeyOf = (key: Uint8Array): Uint8Array => agreementKeyFromPrivate(key).publicKey;
   const driver =
     implementation === "kernel" ? new KernelWireGuard() : new UserspaceWireGuard({ publicKeyOf });

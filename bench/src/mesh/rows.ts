@@ -1,8 +1,8 @@
-import type { Carrier } from "./carriers.ts";
+import type { Transport } from "./transports.ts";
 
 /** One transfer as measured by the receiver, with its CPU cost on the host. */
 export interface Transfer {
-  readonly carrier: Carrier;
+  readonly transport: Transport;
   readonly bytes: number;
   readonly ms: number;
   /** The busy time of all CPUs during the transfer, including sender and receiver, in milliseconds. */
@@ -17,8 +17,8 @@ export function rateOf({ bytes, ms }: Pick<Transfer, "bytes" | "ms">): number {
 }
 
 /** Returns one row per transport, in the order of first measurement. */
-export function carrierRows(transfers: readonly Transfer[]): readonly (readonly string[])[] {
-  const groups = Map.groupBy(transfers, ({ carrier }) => carrier);
+export function transportRows(transfers: readonly Transfer[]): readonly (readonly string[])[] {
+  const groups = Map.groupBy(transfers, ({ transport: carrier }) => carrier);
   const [first] = groups.values();
   const plain = median((first ?? []).map(rateOf));
   return [...groups].map(([{ name }, group]) => {

@@ -27,7 +27,7 @@ export class Cgroup implements AsyncDisposable {
     this.#files = files;
   }
 
-  static async make(name: string, limits: Limits): Promise<Cgroup> {
+  static async create(name: string, limits: Limits): Promise<Cgroup> {
     const isUnified = await access(`${ROOT}/cgroup.controllers`).then(
       () => true,
       () => false,
@@ -44,7 +44,7 @@ export class Cgroup implements AsyncDisposable {
   }
 
   /** The cgroup.procs files. A process joins the cgroup by writing its PID to each. */
-  get doors(): readonly string[] {
+  get procsFiles(): readonly string[] {
     return this.#files.directories.map((directory) => join(directory, "cgroup.procs"));
   }
 

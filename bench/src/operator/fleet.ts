@@ -70,7 +70,7 @@ export class Fleet {
   }
 
   /** Starts the Lease renewals and the kubelets' status updates, spread evenly over their intervals. */
-  startHearts(): void {
+  startHeartbeats(): void {
     const abort = (this.#abort = new AbortController());
     const count = this.#nodes.length;
     this.#longestGapMs = 0;
@@ -85,7 +85,7 @@ export class Fleet {
   }
 
   /** Stops all heartbeats, as in a network outage. Resolves when no renewal is in flight. */
-  async stopHearts(): Promise<void> {
+  async stopHeartbeats(): Promise<void> {
     this.#abort?.abort();
     await this.#loops;
   }

@@ -15,7 +15,7 @@ const APPS = join(import.meta.dirname, "../../../apps");
 const ENTER = 'while [ "$1" != -- ]; do echo $$ > "$1" || exit; shift; done; shift; exec "$@"';
 
 /** A snapshot of the operator's resource usage and metrics. */
-export interface Look {
+export interface OperatorSnapshot {
   readonly at: number;
   readonly usage: Usage;
   /** Memory that counts against its limit, in bytes. */
@@ -54,7 +54,7 @@ export class OperatorProcess implements AsyncDisposable {
     await writeFile(join(directory, "package.json"), '{ "type": "module" }');
     const kubeconfig = join(directory, "kubeconfig");
     await writeFile(kubeconfig, JSON.stringify(await kubeconfigOf(api)), { mode: 0o600 });
-    const cgroup = await Cgroup.make("cluster-os-bench-operator", limits);
+    const cgroup = await Cgroup.create("cluster-os-bench-operator", limits);
     const startedAt = performance.now();
     return {
       operator: new OperatorProcess(directory, cgroup, spawn(directory, kubeconfig, cgroup)),
@@ -63,7 +63,7 @@ export class OperatorProcess implements AsyncDisposable {
   }
 
   /** Reads the operator's metrics and its resource usage. */
-  async look(): Promise<Look> {
+  async snapshot(): Promise<OperatorSnapshot> {
     const pid = this.#child.pid ?? 0;
     const read = (name: string): Promise<string> => readFile(`/proc/${pid}/${name}`, "utf8");
     const port = (this.#port ??= await this.#listening());
@@ -73,13 +73,13 @@ export class OperatorProcess implements AsyncDisposable {
   }
 
   /** Returns the peak memory charged to it, in bytes, and the number of 100 ms periods in which it was throttled. */
-  async worst(): Promise<{ readonly peak: number; readonly throttled: number }> {
+  async limitUsage(): Promise<{ readonly peak: number; readonly throttled: number }> {
     const throttled = await this.#cgroup.throttledPeriods();
     return { peak: (await this.#cgroup.memory()).peak, throttled };
   }
 
   /** Returns the end of its log. */
-  async lastWords(): Promise<string> {
+  async logTail(): Promise<string> {
     return (await readFile(logOf(this.#directory), "utf8")).slice(-2000);
   }
 
@@ -103,7 +103,7 @@ export class OperatorProcess implements AsyncDisposable {
 function spawn(directory: string, kubeconfig: string, cgroup: Cgroup) {
   const program = [process.execPath, join(directory, `${OPERATOR_NAME}.js`), "--kubeconfig", kubeconfig];
   const stderr = { file: logOf(directory) };
-  return execa("sh", ["-c", ENTER, "sh", ...cgroup.doors, "--", ...program, "--port", "0"], {
+  return execa("sh", ["-c", ENTER, "sh", ...cgroup.procsFiles, "--", ...program, "--port", "0"], {
     stdin: "ignore",
     stdout: "ignore",
     stderr,

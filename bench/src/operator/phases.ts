@@ -1,8 +1,8 @@
-import type { Look } from "./operator-process.ts";
+import type { OperatorSnapshot } from "./operator-process.ts";
 import { total } from "./samples.ts";
 
 /** The operator's activity between two snapshots. */
-export interface Deeds {
+export interface Activity {
   readonly seconds: number;
   readonly reconciles: number;
   /** Reconciles that failed and were requeued. */
@@ -16,12 +16,12 @@ export interface Deeds {
   /** Lists and watches. */
   readonly gets: number;
   /** The mean latency of a patch, in milliseconds. NaN if there was none. */
-  readonly answerMs: number;
+  readonly patchLatencyMs: number;
   /** CPU use, as a fraction of one core. */
   readonly cpuShare: number;
 }
 
-export function deedsBetween(before: Look, after: Look): Deeds {
+export function activityBetween(before: OperatorSnapshot, after: OperatorSnapshot): Activity {
   const increase = (name: string, labels: Readonly<Record<string, string>> = {}): number =>
     total(after.samples, name, labels) - total(before.samples, name, labels);
   const patch = { verb: "PATCH" };
@@ -36,20 +36,20 @@ export function deedsBetween(before: Look, after: Look): Deeds {
     puts: requests("PUT"),
     deletes: requests("DELETE"),
     gets: requests("GET"),
-    answerMs: (1000 * increase("rest_client_request_duration_seconds_sum", patch)) / requests("PATCH"),
+    patchLatencyMs: (1000 * increase("rest_client_request_duration_seconds_sum", patch)) / requests("PATCH"),
     cpuShare: (after.usage.ticks - before.usage.ticks) / 100 / seconds,
   };
 }
 
 /** Counts the writes, excluding renewals of the operator's own Lease. */
-export function writesOf({ patches, posts, deletes }: Deeds): number {
+export function writesOf({ patches, posts, deletes }: Activity): number {
   return patches + posts + deletes;
 }
 
 export interface Phase {
   readonly name: string;
-  readonly deeds: Deeds;
-  readonly after: Look;
+  readonly activity: Activity;
+  readonly after: OperatorSnapshot;
 }
 
 export const PHASE_HEADERS = [
@@ -67,8 +67,8 @@ export const PHASE_HEADERS = [
   "charged (MiB)",
 ] as const;
 
-export function phaseRow({ name, deeds: activity, after }: Phase): readonly string[] {
-  const { seconds, reconciles, retries, patches, posts, gets, answerMs, cpuShare } = activity;
+export function phaseRow({ name, activity, after }: Phase): readonly string[] {
+  const { seconds, reconciles, retries, patches, posts, gets, patchLatencyMs: answerMs, cpuShare } = activity;
   return [
     name,
     seconds.toFixed(0),

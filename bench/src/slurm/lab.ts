@@ -49,7 +49,7 @@ export class SlurmLab {
     throw new Error(`no machine of the lab is ${what}`);
   }
 
-  async machineBeside(other: Machine): Promise<Machine> {
+  async otherMachine(other: Machine): Promise<Machine> {
     const found = (await this.#lab.machines()).find(({ number }) => number !== other.number);
     if (found === undefined) throw new Error("the lab has one machine only");
     return found;

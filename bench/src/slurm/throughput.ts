@@ -3,7 +3,7 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { cancelAll } from "./submit.ts";
 
 /** The number of concurrent commands. It exceeds the host's CPU count, to simulate many users. */
-export const MANY_AT_A_TIME = 8;
+export const CONCURRENT_SUBMISSIONS = 8;
 const FINISH_TIMEOUT_MS = 15 * 60_000;
 /** MaxJobCount (slurm.conf(5)). Further submissions wait until SLURM purges finished jobs, after five minutes (MinJobAge). */
 const MAX_JOB_COUNT = 10_000;
@@ -42,7 +42,7 @@ export async function jobsPerSecond(machine: Machine, jobs: number): Promise<num
 }
 
 /** Waits until SLURM has purged enough finished jobs to accept `jobs` more. */
-export async function roomFor(machine: Machine, jobs: number): Promise<void> {
+export async function waitForJobCapacity(machine: Machine, jobs: number): Promise<void> {
   const hasRoom = async (): Promise<boolean> => {
     const known = await machine.run(["squeue", "--noheader", "--array", "--states=all", "--format=%i"]);
     return known.split("\n").length + jobs < MAX_JOB_COUNT;

@@ -2,7 +2,7 @@ import type { Lab, Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { MINUTE_MS, timed } from "../../support/scenario.ts";
 import { jobState, submit, waitForIdle } from "../../support/slurm.ts";
-import { becomeWell, rolesOf } from "../../support/well.ts";
+import { waitUntilHealthy, rolesOf } from "../../support/health.ts";
 import { ATTEMPT, printAttempts } from "./rollout.ts";
 import { testBundle } from "./test-bundle.ts";
 
@@ -68,7 +68,7 @@ export function describeBundleUpgrade(lab: Lab): void {
     });
 
     async function expectUndisturbed(): Promise<void> {
-      await becomeWell(lab);
+      await waitUntilHealthy(lab);
       await timed("the job still runs", async () => (await jobState(server, job)) === "RUNNING");
     }
 

@@ -1,7 +1,7 @@
 import { Lab } from "@cluster-os/lab";
 import { LAB } from "../../support/cluster-os.ts";
-import { bootAnew, endLab, MINUTE_MS } from "../../support/scenario.ts";
-import { becomeWell } from "../../support/well.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
+import { waitUntilHealthy } from "../../support/health.ts";
 import { describeBundleUpgrade } from "./bundle-upgrade.part.ts";
 
 describe("a cluster of this checkout", function () {
@@ -10,11 +10,11 @@ describe("a cluster of this checkout", function () {
 
   before(async () => {
     const isKept = process.env["CLUSTER_OS_KEEP_LAB"] !== undefined && (await lab.machines()).length > 0;
-    if (!isKept) await bootAnew(3);
-    await becomeWell(lab);
+    if (!isKept) await bootFreshLab(3);
+    await waitUntilHealthy(lab);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   describeBundleUpgrade(lab);
 });

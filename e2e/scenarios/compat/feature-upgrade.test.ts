@@ -6,9 +6,9 @@ import { kubectl, LAB } from "../../support/cluster-os.ts";
 import { expectCondition } from "../../support/jupyter.ts";
 import { allReady, clusterNodes } from "../../support/nodes.ts";
 import { tolerateOutages } from "../../support/outages.ts";
-import { endLab, eventually, MINUTE_MS, timed, waitAtLeast } from "../../support/scenario.ts";
+import { tearDownLab, eventually, MINUTE_MS, timed, waitAtLeast } from "../../support/scenario.ts";
 import { isRedundant } from "../../support/storage.ts";
-import { becomeWell } from "../../support/well.ts";
+import { waitUntilHealthy } from "../../support/health.ts";
 import { bootRelease, expectNewPodsOnly, identities } from "./released-cluster.ts";
 import { LAST_RELEASE, packagesOf } from "@cluster-os/tools/released-packages";
 import { printAttempts, Rollout } from "./rollout.ts";
@@ -46,7 +46,7 @@ describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every fea
 
   after(() => waitAtLeast(0));
   after(() => tolerateOutages(0));
-  after(endLab);
+  after(tearDownLab);
 
   /** A failed check does not end the scenario, but a failed step of the upgrade fails the later steps at once. */
   async function advance(step: () => Promise<unknown>): Promise<void> {
@@ -108,7 +108,7 @@ describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every fea
       for (const type of ["Released", "Ready"])
         await eventually(`the hub is ${type}`, () => expectCondition(type, "True"));
       await timed("three replicas of every file", isRedundant);
-      await becomeWell(lab);
+      await waitUntilHealthy(lab);
       expect(await identities(lab)).to.deep.equal(identitiesBefore);
     });
 

@@ -2,9 +2,9 @@ import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { applyExample, kubectlJson, LAB, must, patch } from "../../support/cluster-os.ts";
 import { clusterNodes } from "../../support/nodes.ts";
-import { writes } from "../../support/own-api.ts";
+import { acceptsWrite } from "../../support/local-kubectl.ts";
 import { installPackages } from "../../support/packages.ts";
-import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { tearDownLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import {
   asUser,
   jobState,
@@ -14,7 +14,7 @@ import {
   waitForIdle,
   waitForUser,
 } from "../../support/slurm.ts";
-import { autopilotLeader, becomeWell, rolesOf } from "../../support/well.ts";
+import { autopilotLeader, waitUntilHealthy, rolesOf } from "../../support/health.ts";
 import { describeBundleUpgrade } from "./bundle-upgrade.part.ts";
 import { bootRelease, expectNewPodsOnly, identities } from "./released-cluster.ts";
 import { FIRST_RELEASE } from "@cluster-os/tools/released-packages";
@@ -41,7 +41,7 @@ describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded n
     ({ released, current } = await bootRelease(lab, FIRST_RELEASE, NODES));
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("the release takes a user, a file, an object, a held job and a running one", async () => {
     await applyExample("slurmcluster.yaml");
@@ -66,9 +66,9 @@ describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded n
       remaining = remaining.filter(({ number }) => number !== next.number);
       console.log(`        (upgrading ${next.name}; the leader is ${leader.name})`);
       await upgrade(next, current);
-      await becomeWell(lab);
+      await waitUntilHealthy(lab);
       for (const server of (await rolesOf(lab)).servers)
-        await timed(`a write on ${server.name}`, () => writes(server));
+        await timed(`a write on ${server.name}`, () => acceptsWrite(server));
       await timed("the held job", async () => (await jobState(next, heldJob)) === "PENDING");
     }
   });
@@ -86,7 +86,7 @@ describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded n
       3 * MINUTE_MS,
     );
     await eventually("the new operators", expectNewPodsOnly, 6 * MINUTE_MS);
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
   });
 
   it("every node has the same cluster, node ID, name, index and mesh address", async () => {
@@ -128,7 +128,7 @@ describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded n
       const server = (await rolesOf(lab)).servers.find(({ number }) => number !== leader.number) ?? leader;
       for (const debs of [released, current]) {
         await upgrade(server, debs);
-        await becomeWell(lab);
+        await waitUntilHealthy(lab);
         expect(await identities(lab)).to.deep.equal(identitiesBefore);
       }
     });

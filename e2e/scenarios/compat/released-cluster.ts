@@ -6,7 +6,7 @@ import { expect } from "chai";
 import { execa } from "execa";
 import { kubectlJson, must } from "../../support/cluster-os.ts";
 import { clusterNodes, meshAddressOf } from "../../support/nodes.ts";
-import { becomeWell, statuses } from "../../support/well.ts";
+import { waitUntilHealthy, statuses } from "../../support/health.ts";
 import { packagesOf, releasedPackages, type Release } from "@cluster-os/tools/released-packages";
 
 const REPOSITORY = join(import.meta.dirname, "../../..");
@@ -41,7 +41,7 @@ export async function bootRelease(
   // It finds the machines running, and only waits. The config lines lengthen its timeouts.
   const lineOptions = configLines.flatMap((line) => ["--config-line", line]);
   await must(["up", "--nodes", String(nodes), "--timeout", "780", ...lineOptions]);
-  await becomeWell(lab);
+  await waitUntilHealthy(lab);
   return { released, current: artifacts.debs };
 }
 

@@ -14,9 +14,9 @@ const IS_CGROUP_V2 = existsSync("/sys/fs/cgroup/cgroup.controllers");
 const ENGINE_OPTIONS = IS_CGROUP_V2 ? [] : ["--cgroup-manager=cgroupfs", "--runtime=runc"];
 
 /** Removed with the LAN. */
-export const FOLDER = `/var/tmp/${PROJECT}-containers`;
+export const DIRECTORY = `/var/tmp/${PROJECT}-containers`;
 /** Podman runs on this LAN's laptop. The nodes therefore have no uplink, and the host gets no bridge or packet rules. */
-export const LAN = new IsolatedLan("podman", FOLDER);
+export const LAN = new IsolatedLan("podman", DIRECTORY);
 /** The nodes change kernel settings that they share with the host. */
 const SAVED_SETTINGS = { record: `/run/${PROJECT}-containers.json` };
 
@@ -43,17 +43,17 @@ export class Containers {
     await this.remove();
     await LAN.up(0);
     await raiseHostSettings(SAVED_SETTINGS);
-    const image = join(FOLDER, "node.tar");
+    const image = join(DIRECTORY, "node.tar");
     await execa(process.execPath, [join(REPOSITORY, "tools/images/build-node.ts"), "--out", image]);
     await podman("load", "--quiet", "--input", image);
     await rm(image);
     const config = `expect: ${this.names.length}\ntimeoutScale: 3\njoinKey: ${randomBytes(32).toString("base64")}\n`;
-    await writeFile(join(FOLDER, "cluster-os.yaml"), config, { mode: 0o400 });
+    await writeFile(join(DIRECTORY, "cluster-os.yaml"), config, { mode: 0o400 });
     for (const network of Object.keys(this.#compose.networks))
       await podman("network", "create", `${PROJECT}-${network}`);
     const options = await hostOptions();
     for (const [name, service] of Object.entries(this.#compose.services)) {
-      const own = podmanRunArguments(service, { name: PROJECT, directory: FOLDER });
+      const own = podmanRunArguments(service, { name: PROJECT, directory: DIRECTORY });
       await podman("run", "--detach", "--pull=never", `--name=${PROJECT}-${name}`, ...options, ...own);
     }
   }

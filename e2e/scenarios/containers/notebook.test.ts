@@ -7,7 +7,7 @@ import { expect } from "chai";
 import { newPassword, WHO_AND_WHERE } from "../../support/jupyter.ts";
 import { curl } from "../../support/laptop-curl.ts";
 import { eventually, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
-import { Containers, FOLDER, LAN } from "./containers.ts";
+import { Containers, DIRECTORY, LAN } from "./containers.ts";
 
 /** Where the compose file publishes the front door of m1. */
 const HUB = "https://127.0.0.1:8443";
@@ -50,7 +50,7 @@ describe("three containers of the node image", function () {
     await eventually("the JupyterHub is Ready", () =>
       containers.run("m1", ...kubectl, "wait", "--for=condition=Ready", `jupyterhub/${JUPYTERHUB_NAME}`),
     );
-    const caFile = join(FOLDER, "ca.crt");
+    const caFile = join(DIRECTORY, "ca.crt");
     await eventually("the hub at the published port", async () => {
       await curl(LAN, "--insecure", "--output", caFile, `${HUB}/hub/ca.crt`);
       await curl(LAN, "--cacert", caFile, `${HUB}/hub/health`);

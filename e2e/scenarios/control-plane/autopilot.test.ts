@@ -2,12 +2,12 @@ import { findCondition, type AutopilotStatus } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, kubectlJson, LAB, must } from "../../support/cluster-os.ts";
-import { findParts, machineOf, type Parts } from "../../support/machines.ts";
+import { machinesByRole, machineOf, type MachinesByRole } from "../../support/machines.ts";
 import { allReady, clusterNodes, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isReplicated, isStartSaved } from "../../support/slurm-state.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
-import { statusOf } from "../../support/well.ts";
+import { statusOf } from "../../support/health.ts";
 
 /** The grace period before a failed server is replaced, in seconds. */
 const GRACE_S = 20;
@@ -18,22 +18,22 @@ describe("a permanently failed server", function () {
   this.timeout(5 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let machines: Parts;
+  let machines: MachinesByRole;
   let failed: Machine;
   let failedName = "";
   let survivor: Machine;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(4, "--failed-server-grace", `${GRACE_S}s`);
-    machines = await findParts(lab);
+    await bootFreshLab(4, "--failed-server-grace", `${GRACE_S}s`);
+    machines = await machinesByRole(lab);
     failedName = (await plan()).servers[0] ?? expect.fail("autopilot lists no server");
     failed = await machineOf(lab, failedName);
     survivor =
       machines.servers.find(({ number }) => number !== failed.number) ?? expect.fail("one server only");
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("is replaced by the worker without disturbing its workloads, and etcd has three voters again", async () => {
     const workerName = await nodeNameOf(machines.worker.number);

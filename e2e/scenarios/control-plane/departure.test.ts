@@ -2,9 +2,9 @@ import type { AutopilotStatus } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
-import { findParts, machineOf } from "../../support/machines.ts";
+import { machinesByRole, machineOf } from "../../support/machines.ts";
 import { allReady, clusterNodes, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { nodeStates, onMachine } from "../../support/slurm.ts";
 
 describe("servers that leave or fail", function () {
@@ -19,15 +19,15 @@ describe("servers that leave or fail", function () {
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(4);
-    const machines = await findParts(lab);
+    await bootFreshLab(4);
+    const machines = await machinesByRole(lab);
     worker = machines.worker;
     workerName = await nodeNameOf(worker.number);
     [leaver, observer] = machines.servers as [Machine, Machine];
     leaverName = await nodeNameOf(leaver.number);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("a leaving server first hands over to the worker, so there are never fewer than three voters", async () => {
     let fewest = 3;

@@ -1,9 +1,9 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { LAB, must } from "../../support/cluster-os.ts";
-import { kubectlOn } from "../../support/own-api.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
-import { becomeWell, etcdLeader, rolesOf, statusOf } from "../../support/well.ts";
+import { kubectlOn } from "../../support/local-kubectl.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { waitUntilHealthy, etcdLeader, rolesOf, statusOf } from "../../support/health.ts";
 
 describe("a cluster of seven nodes with five voters", function () {
   this.timeout(12 * MINUTE_MS);
@@ -13,12 +13,12 @@ describe("a cluster of seven nodes with five voters", function () {
 
   before("seven machines boot", async function () {
     this.timeout(20 * MINUTE_MS);
-    await bootAnew(7, "--failed-server-grace", "60s");
-    await becomeWell(lab);
+    await bootFreshLab(7, "--failed-server-grace", "60s");
+    await waitUntilHealthy(lab);
     expect((await rolesOf(lab)).servers).to.have.length(5);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("two servers fail at once, including etcd's leader: writes continue, and both workers replace them", async () => {
     const leader = await etcdLeader(lab);
@@ -35,7 +35,7 @@ describe("a cluster of seven nodes with five voters", function () {
 
   it("both return, as workers", async () => {
     for (const machine of failed) await machine.start();
-    await becomeWell(lab, 8 * MINUTE_MS);
+    await waitUntilHealthy(lab, 8 * MINUTE_MS);
     const { workers } = await rolesOf(lab);
     expect(workers.map(({ name }) => name)).to.have.members(failed.map(({ name }) => name));
   });
@@ -44,7 +44,7 @@ describe("a cluster of seven nodes with five voters", function () {
     const patch = JSON.stringify({ spec: { servers: { maximum: 3 } } });
     await must(["kubectl", "patch", "clusterconfiguration", "cluster", "--type=merge", `--patch=${patch}`]);
     await timed("three servers", async () => (await rolesOf(lab)).servers.length === 3, 6 * MINUTE_MS);
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
     expect(await must(["kubectl", "get", "configmap", "kept", "--show-labels"])).to.include(
       "written=by-three",
     );

@@ -3,17 +3,17 @@ import { Lab, type Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { LAB } from "../../support/cluster-os.ts";
-import { kubectlOn } from "../../support/own-api.ts";
+import { kubectlOn } from "../../support/local-kubectl.ts";
 import { thaw } from "../../support/programs.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import {
   autopilotLeader,
-  becomeWell,
+  waitUntilHealthy,
   etcdLeader,
   haveVotersWithout,
   rolesOf,
   statusOf,
-} from "../../support/well.ts";
+} from "../../support/health.ts";
 
 /** How long before its decision the leader is frozen. Another server takes over eight seconds later at the earliest. */
 const BEFORE_DECISION_MS = 15_000;
@@ -43,11 +43,11 @@ describe("two of three servers fail permanently, one after the other, and two wo
 
   before("five machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(5, "--failed-server-grace", "30s");
-    await becomeWell(lab);
+    await bootFreshLab(5, "--failed-server-grace", "30s");
+    await waitUntilHealthy(lab);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("the autopilot leader freezes before it replaces the first: another leader decides, and the stale one changes nothing", async () => {
     const leader = await autopilotLeader(lab);
@@ -95,7 +95,7 @@ describe("two of three servers fail permanently, one after the other, and two wo
 
   it("both return, as workers", async () => {
     for (const machine of failed) await machine.start();
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
     const { workers } = await rolesOf(lab);
     expect(workers.map((one) => one.name)).to.have.members(failed.map((one) => one.name));
   });

@@ -1,8 +1,8 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { LAB } from "../../support/cluster-os.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
-import { becomeWell, haveVotersWithout, rolesOf, statusOf } from "../../support/well.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { waitUntilHealthy, haveVotersWithout, rolesOf, statusOf } from "../../support/health.ts";
 
 const KEYS = "/etc/kubernetes/pki/etcd";
 const MANIFESTS = "/etc/kubernetes/manifests";
@@ -32,11 +32,11 @@ describe("a worker replaces a failed server, and its bootstrap is killed at ever
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(4, "--failed-server-grace", "20s");
-    await becomeWell(lab);
+    await bootFreshLab(4, "--failed-server-grace", "20s");
+    await waitUntilHealthy(lab);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("the worker still becomes a server and a voter", async function () {
     this.timeout(12 * MINUTE_MS);
@@ -54,7 +54,7 @@ describe("a worker replaces a failed server, and its bootstrap is killed at ever
 
   it("the failed server returns as a worker", async () => {
     await failed.start();
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
     expect((await statusOf(failed)).role).to.equal("worker");
   });
 });

@@ -6,11 +6,11 @@ import { Lab, type Machine } from "@cluster-os/lab";
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { addCard, actAsRouter, keepApart } from "../../support/cable.ts";
+import { addInterface, actAsRouter, isolatePorts } from "../../support/links.ts";
 import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
-import { examine, found } from "../../support/doctor.ts";
-import { cableAddressOf } from "../../support/firewall.ts";
-import { endLab } from "../../support/scenario.ts";
+import { examine, waitForFinding } from "../../support/doctor.ts";
+import { linkLocalAddressOf } from "../../support/firewall.ts";
+import { tearDownLab } from "../../support/scenario.ts";
 
 const MINUTE_MS = 60_000;
 const CONFIG = "/etc/cluster-os/cluster-os.yaml";
@@ -38,7 +38,7 @@ describe("doctor names the cause", function () {
     await resetWithKey(2, keys[1]);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   /** Reboots a machine with this join key and without any cluster state. */
   async function resetWithKey(number: number, key: string): Promise<Machine> {
@@ -65,13 +65,13 @@ describe("doctor names the cause", function () {
   }
 
   it("another join key", async () => {
-    expect(await found("m1", "other-join-key")).to.include({ severity: "error" });
-    expect(await found("m2", "other-join-key")).to.include({ severity: "error" });
+    expect(await waitForFinding("m1", "other-join-key")).to.include({ severity: "error" });
+    expect(await waitForFinding("m2", "other-join-key")).to.include({ severity: "error" });
   });
 
   it("an unplugged cable, without the findings that follow from it", async () => {
     await lab.unplug(1);
-    expect((await found("m1", "link-down")).what).to.equal("eth0 has no link");
+    expect((await waitForFinding("m1", "link-down")).what).to.equal("eth0 has no link");
     expect((await examine("m1")).map(({ kind }) => kind)).not.to.include("nobody-heard");
     await lab.heal();
     await waitFor(async () => !(await examine("m1")).some(({ kind }) => kind === "link-down"), {
@@ -83,8 +83,8 @@ describe("doctor names the cause", function () {
   it("a stopped service, with the last line of its log", async () => {
     const machine = await lab.machine(2);
     await machine.run(["systemctl", "stop", BOOTSTRAP]);
-    expect((await found("m2", "unit-down")).what).to.equal(`${BOOTSTRAP}.service is inactive`);
-    expect((await found("m2", "bootstrap-silent")).what).to.include("not running");
+    expect((await waitForFinding("m2", "unit-down")).what).to.equal(`${BOOTSTRAP}.service is inactive`);
+    expect((await waitForFinding("m2", "bootstrap-silent")).what).to.include("not running");
     await machine.run(["systemctl", "start", BOOTSTRAP]);
   });
 
@@ -106,8 +106,8 @@ describe("doctor names the cause", function () {
     ] as const)
       await machine.run(["nft", "add", "rule", "inet", "filtered", "in", family, "daddr", group, "drop"]);
     await machine.run(["systemctl", "restart", BOOTSTRAP]);
-    expect((await found("m1", "nobody-heard", MINUTE_MS)).what).to.include("on eth0");
-    const named = await found("m1", "foreign-firewall");
+    expect((await waitForFinding("m1", "nobody-heard", MINUTE_MS)).what).to.include("on eth0");
+    const named = await waitForFinding("m1", "foreign-firewall");
     expect(named).to.include({ severity: "error" });
     expect(named.what).to.include('the table "inet filtered"').and.include("announcements of other machines");
     await machine.run(["nft", "delete", "table", "inet", "filtered"]);
@@ -117,30 +117,30 @@ describe("doctor names the cause", function () {
     const machine = await lab.machine(1);
     await actAsRouter("br0");
     await machine.run(["systemctl", "stop", BOOTSTRAP]);
-    const other = await cableAddressOf("m2");
+    const other = await linkLocalAddressOf("m2");
     await machine.run(["ping", "-c", "1", "-W", "5", `${other}%eth0`]);
-    await keepApart([1, 2], true);
+    await isolatePorts([1, 2], true);
     await machine.run(["systemctl", "start", BOOTSTRAP]);
-    const isolated = await found("m1", "client-isolation", MINUTE_MS);
+    const isolated = await waitForFinding("m1", "client-isolation", MINUTE_MS);
     expect(isolated).to.include({ severity: "error" });
     expect(isolated.what)
       .to.match(/^on eth0 the router fe80::\S+ answers, and not /)
       .and.include(other);
-    await keepApart([1, 2], false);
-    await found("m1", "other-join-key");
+    await isolatePorts([1, 2], false);
+    await waitForFinding("m1", "other-join-key");
   });
 
   it("a cable in the wrong network, while the interface for the right one is down", async () => {
     const machine = await lab.machine(1);
     await lab.partition([[1]]);
     await actAsRouter("br1");
-    await addCard(1, "eth1");
+    await addInterface(1, "eth1");
     await machine.run(["systemctl", "restart", BOOTSTRAP]);
-    expect((await found("m1", "wrong-interface", MINUTE_MS)).what).to.equal(
+    expect((await waitForFinding("m1", "wrong-interface", MINUTE_MS)).what).to.equal(
       "no node was discovered on eth0, and eth1 is switched off",
     );
     await machine.run(["ip", "link", "set", "eth1", "up"]);
-    await found("m1", "other-join-key", MINUTE_MS);
+    await waitForFinding("m1", "other-join-key", MINUTE_MS);
     await machine.run(["ip", "link", "delete", "eth1"]);
     await lab.heal();
   });
@@ -172,7 +172,7 @@ describe("doctor names the cause", function () {
     }
     // One of the two nodes is the server, and the worker's clock is compared with the server's.
     const worker = await waitFor(() => firstWithRole("worker"), { what: "a worker", timeoutMs: MINUTE_MS });
-    const skewed = await found(worker.name, "clock-skew", MINUTE_MS);
+    const skewed = await waitForFinding(worker.name, "clock-skew", MINUTE_MS);
     expect(skewed).to.include({ severity: "error" });
     expect(skewed.what).to.match(/^this clock is 60 min (ahead of|behind) n-/);
     await waitFor(async () => (await status(worker)).problems.find(({ kind }) => kind === "clock-skew"), {
@@ -229,10 +229,12 @@ describe("doctor names the cause", function () {
       });
     await clone.run(["systemctl", "start", BOOTSTRAP]);
 
-    expect((await found(original.name, "identity-yielded", MINUTE_MS)).severity).to.equal("error");
-    expect((await found(original.name, "duplicate-identity")).severity).to.equal("error");
+    expect((await waitForFinding(original.name, "identity-yielded", MINUTE_MS)).severity).to.equal("error");
+    expect((await waitForFinding(original.name, "duplicate-identity")).severity).to.equal("error");
     // The host that has yielded announces itself only rarely.
-    expect((await found(clone.name, "duplicate-identity", 2 * MINUTE_MS)).severity).to.equal("error");
+    expect((await waitForFinding(clone.name, "duplicate-identity", 2 * MINUTE_MS)).severity).to.equal(
+      "error",
+    );
     expect((await examine(clone.name)).map(({ kind }) => kind)).to.not.include("identity-yielded");
     const { members } = await status(server);
     expect(members).to.include({ alive: 2, failed: 0 });

@@ -4,7 +4,14 @@ import { expect } from "chai";
 import { kubectl, LAB } from "../../support/cluster-os.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
 import { clusterNodes } from "../../support/nodes.ts";
-import { bootAnew, endLab, eventually, MINUTE_MS, SLOW_NODES, waitAtLeast } from "../../support/scenario.ts";
+import {
+  bootFreshLab,
+  tearDownLab,
+  eventually,
+  MINUTE_MS,
+  SLOW_NODES,
+  waitAtLeast,
+} from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 import { addUser, ssh, uniqueName } from "../../support/users.ts";
 
@@ -17,7 +24,7 @@ export function useCluster(): EnvironmentsCluster {
   beforeEach("the cluster is healthy", () => cluster.becomeHealthy());
   afterEach("the test's jobs and environments are removed", () => cluster.cleanUp());
   after(() => waitAtLeast(0));
-  after(endLab);
+  after(tearDownLab);
   return cluster;
 }
 
@@ -34,7 +41,7 @@ export class EnvironmentsCluster {
       machines.map((one) => one.run(["test", "-e", ENVIRONMENT_AGENT_PATH])),
     );
     if (!found.some(({ status }) => status === "fulfilled"))
-      await bootAnew(3, "--features", "environments,jupyter", ...SLOW_NODES);
+      await bootFreshLab(3, "--features", "environments,jupyter", ...SLOW_NODES);
     await this.becomeHealthy();
     this.nodes = await labNodes(this.lab);
     await addUser(this.lab, this.user, this.machines);

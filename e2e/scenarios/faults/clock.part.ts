@@ -2,11 +2,11 @@ import { agentLeaseName, NAMESPACE } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { giveClockBack, setClock, takeClock } from "../../support/clock.ts";
+import { removeFakeClock, setClock, installFakeClock } from "../../support/clock.ts";
 import { readySince } from "../../support/machines.ts";
-import { kubectlOn, writes } from "../../support/own-api.ts";
+import { kubectlOn, acceptsWrite } from "../../support/local-kubectl.ts";
 import { timed } from "../../support/scenario.ts";
-import { autopilotLeader, becomeWell, rolesOf, statusOf } from "../../support/well.ts";
+import { autopilotLeader, waitUntilHealthy, rolesOf, statusOf } from "../../support/health.ts";
 
 const HOUR_MS = 3_600_000;
 /** Longer than the duration of any node or leader Lease. */
@@ -18,8 +18,8 @@ export function describeClock(lab: Lab): void {
     const server = await autopilotLeader(lab);
     const other = (await rolesOf(lab)).servers.find(({ number }) => number !== server.number);
     try {
-      await takeClock(server);
-      await becomeWell(lab);
+      await installFakeClock(server);
+      await waitUntilHealthy(lab);
       // The server remains the leader, so the Lease that the others evaluate has timestamps from its clock.
       const before = { ready: await readySince(), roles: await epoch(server) };
       for (const [offset, aheadMs] of [
@@ -29,14 +29,14 @@ export function describeClock(lab: Lab): void {
         await setClock(server, offset);
         await timed(`its clock is at ${offset}`, async () => near(await renewedAt(server, other), aheadMs));
         await delay(LEASES_MS);
-        expect(await writes(server), "a write on it").to.equal(true);
+        expect(await acceptsWrite(server), "a write on it").to.equal(true);
         expect(await readySince()).to.deep.equal(before.ready);
         expect(await epoch(server), "the roles epoch").to.equal(before.roles);
       }
     } finally {
-      await giveClockBack(server);
+      await removeFakeClock(server);
     }
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
   });
 }
 

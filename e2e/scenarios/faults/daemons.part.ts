@@ -7,16 +7,16 @@ import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { must } from "../../support/cluster-os.ts";
 import { differences, differencesOfNodes } from "../../support/differences.ts";
-import type { Parts } from "../../support/machines.ts";
+import type { MachinesByRole } from "../../support/machines.ts";
 import { allReady, clusterNodes } from "../../support/nodes.ts";
 import { MINUTE_MS, timed } from "../../support/scenario.ts";
 import {
   changesSince,
-  tracesOf,
-  tracesOfObjects,
-  type MachineTraces,
-  type Traces,
-} from "../../support/traces.ts";
+  fingerprintsOf,
+  objectFingerprints,
+  type MachineFingerprints,
+  type Fingerprints,
+} from "../../support/fingerprints.ts";
 import { unavailableWorkloads, waitForWorkloads } from "../../support/workloads.ts";
 
 /** The time for two passes of every reconcile loop. */
@@ -84,7 +84,7 @@ const DAEMONS: Readonly<Record<string, readonly RegExp[]>> = {
 const OPERATORS = ["clusternode-operator", "slurm-operator", "workspace-operator"];
 
 /** The daemons whose restart is riskiest, for a run that has no time for all. */
-export const MOST_DELICATE = [
+export const CRITICAL_DAEMONS = [
   "cluster-os-bootstrap.service",
   "cluster-os-node-agent.service",
   "cluster-os-wireguard.service",
@@ -93,15 +93,15 @@ export const MOST_DELICATE = [
 /** The state of the ClusterNodes, the hosts and all other API objects at one time. */
 interface Snapshot {
   readonly nodes: readonly ClusterNodeObject[];
-  readonly machines: Readonly<Record<string, MachineTraces>>;
-  readonly objects: Traces;
+  readonly machines: Readonly<Record<string, MachineFingerprints>>;
+  readonly objects: Fingerprints;
 }
 
 /**
  * Adds tests that restart each daemon of a running cluster, and expect no changes. Covers all daemons and operators, or just the
  * units in `only`.
  */
-export function describeDaemons(byRole: () => Parts, only?: readonly string[]): void {
+export function describeDaemons(byRole: () => MachinesByRole, only?: readonly string[]): void {
   const machines = (): readonly Machine[] => [...byRole().servers, byRole().worker];
   let baseline: Snapshot | undefined;
 
@@ -191,11 +191,13 @@ export function describeDaemons(byRole: () => Parts, only?: readonly string[]): 
   }
 
   async function takeSnapshot(): Promise<Snapshot> {
-    const fingerprints = machines().map(async (machine) => [machine.name, await tracesOf(machine)] as const);
+    const fingerprints = machines().map(
+      async (machine) => [machine.name, await fingerprintsOf(machine)] as const,
+    );
     return {
       nodes: await clusterNodes(),
       machines: Object.fromEntries(await Promise.all(fingerprints)),
-      objects: await tracesOfObjects(),
+      objects: await objectFingerprints(),
     };
   }
 
@@ -243,13 +245,13 @@ async function waitUntilSettled(): Promise<void> {
       const before = await clusterNodes();
       problems = [...problemsOf(before), ...(await unavailableWorkloads())];
       if (problems.length > 0) return false;
-      const objects = await tracesOfObjects();
+      const objects = await objectFingerprints();
       await delay(TWO_PASSES_MS);
       const after = await clusterNodes();
       problems = [
         ...problemsOf(after),
         ...differencesOfNodes(before, after),
-        ...differences(objects, await tracesOfObjects()),
+        ...differences(objects, await objectFingerprints()),
       ];
       return problems.length === 0;
     },

@@ -1,10 +1,10 @@
 import type { Lab, Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs } from "../../support/cluster-os.ts";
-import { kubectlOn, writes } from "../../support/own-api.ts";
+import { kubectlOn, acceptsWrite } from "../../support/local-kubectl.ts";
 import { timed } from "../../support/scenario.ts";
 import { SERVER, SmallDisk } from "../../support/small-disk.ts";
-import { becomeWell, etcdLeader, rolesOf, statusOf } from "../../support/well.ts";
+import { waitUntilHealthy, etcdLeader, rolesOf, statusOf } from "../../support/health.ts";
 
 /** Nearly the maximum size of an object. Small objects would fit into the free space inside etcd's files. */
 const LARGE = "/run/large";
@@ -18,7 +18,7 @@ export function describeDisk(lab: Lab): void {
     if (!other) throw new Error("there is one server only");
     const disk = await SmallDisk.moveIn(server, SERVER);
     try {
-      await becomeWell(lab);
+      await waitUntilHealthy(lab);
       const { name } = await statusOf(server);
       await disk.fill();
       await other.run(["sh", "-c", `head --bytes=700000 /dev/urandom | base64 >${LARGE}`]);
@@ -27,15 +27,15 @@ export function describeDisk(lab: Lab): void {
         const { voters } = (await statusOf(other)).controlPlane;
         return voters.find((voter) => voter.name === name)?.healthy === false;
       });
-      await timed("a write on another server", () => writes(other));
-      await timed("a write on the full server, through the other API servers", () => writes(server));
+      await timed("a write on another server", () => acceptsWrite(other));
+      await timed("a write on the full server, through the other API servers", () => acceptsWrite(server));
       expect((await clusterOs(["doctor", server.name])).stdout).to.include("has 0 MiB left of");
       await disk.free();
-      await becomeWell(lab);
+      await waitUntilHealthy(lab);
     } finally {
       await disk.moveOut();
     }
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
     await kubectlOn(other, ["delete", "configmaps", "--selector=large", "--wait=false"]);
   });
 }

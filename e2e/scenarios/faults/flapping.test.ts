@@ -3,9 +3,9 @@ import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { LAB } from "../../support/cluster-os.ts";
 import { clusterNodes } from "../../support/nodes.ts";
-import { writes } from "../../support/own-api.ts";
-import { bootAnew, endLab, MINUTE_MS } from "../../support/scenario.ts";
-import { becomeWell, rolesOf, statusOf } from "../../support/well.ts";
+import { acceptsWrite } from "../../support/local-kubectl.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
+import { waitUntilHealthy, rolesOf, statusOf } from "../../support/health.ts";
 
 const HALF_PERIOD_MS = 10_000;
 const DURATION_MS = 5 * MINUTE_MS;
@@ -19,14 +19,14 @@ describe("a worker's link flaps", function () {
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(4, "--failed-server-grace", "20s");
-    await becomeWell(lab);
+    await bootFreshLab(4, "--failed-server-grace", "20s");
+    await waitUntilHealthy(lab);
     const roles = await rolesOf(lab);
     servers = roles.servers;
     worker = roles.workers[0] ?? expect.fail("no worker");
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("every ten seconds for five minutes: no role changes, no other node is affected, and writes continue", async function () {
     this.timeout(DURATION_MS + 5 * MINUTE_MS);
@@ -44,13 +44,13 @@ describe("a worker's link flaps", function () {
     expect(times).to.be.greaterThan(10);
     expect(failures, "failed writes").to.deep.equal([]);
     expect(await stableState()).to.deep.equal(before);
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
   });
 
   /** Writes once on each server, and waits for the rest of the ten seconds. */
   async function writeOnEachServer(failures: string[]): Promise<void> {
     const until = performance.now() + HALF_PERIOD_MS;
-    for (const server of servers) if (!(await writes(server))) failures.push(server.name);
+    for (const server of servers) if (!(await acceptsWrite(server))) failures.push(server.name);
     await delay(Math.max(0, until - performance.now()));
   }
 

@@ -2,10 +2,10 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { cableAddressOf } from "../../support/firewall.ts";
+import { linkLocalAddressOf } from "../../support/firewall.ts";
 import { MINUTE_MS, timed } from "../../support/scenario.ts";
-import type { Parts } from "../../support/machines.ts";
-import { statusOf } from "../../support/well.ts";
+import type { MachinesByRole } from "../../support/machines.ts";
+import { statusOf } from "../../support/health.ts";
 
 const GOSSIP_PORT = 8686;
 const PER_SECOND = 20_000;
@@ -20,7 +20,7 @@ const REJECTION_COUNTERS = [
 ];
 
 /** Adds a test that floods one node of a running cluster with invalid datagrams. */
-export function describeFlood(byRole: () => Parts): void {
+export function describeFlood(byRole: () => MachinesByRole): void {
   it("no member is declared failed, and no new member appears", async function () {
     this.timeout(3 * MINUTE_MS);
     const { servers, worker } = byRole();
@@ -32,7 +32,7 @@ export function describeFlood(byRole: () => Parts): void {
     const since = (await target.run(["date", "+%s.%N"])).trim();
     const before = await countsOf(target);
 
-    const address = `${await cableAddressOf(target.name)}%eth0`;
+    const address = `${await linkLocalAddressOf(target.name)}%eth0`;
     const args = [address, GOSSIP_PORT, PER_SECOND, SECONDS].map(String);
     const output = await worker.run(["/usr/lib/cluster-os/bin/node", FLOODER, ...args]);
     const { sent, beacons } = JSON.parse(output) as { readonly sent: number; readonly beacons: number };

@@ -4,29 +4,29 @@ import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { clusterOs, kubectlJson, LAB, must } from "../../support/cluster-os.ts";
 import { deployedOn, deployOn } from "../../support/deployment.ts";
-import { findParts, readySince, type Parts } from "../../support/machines.ts";
+import { machinesByRole, readySince, type MachinesByRole } from "../../support/machines.ts";
 import { allReady, clusterNodes, isReady, nodeNameOf } from "../../support/nodes.ts";
-import { kubectlOn, writes } from "../../support/own-api.ts";
+import { kubectlOn, acceptsWrite } from "../../support/local-kubectl.ts";
 import { signalProgram, thaw } from "../../support/programs.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 import { SlurmUse } from "../../support/slurm-use.ts";
-import { describeDaemons, MOST_DELICATE } from "./daemons.part.ts";
+import { describeDaemons, CRITICAL_DAEMONS } from "./daemons.part.ts";
 import { describeFlood } from "./flood.part.ts";
 
 describe("a cluster of three servers and a worker", function () {
   this.timeout(5 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let machines: Parts;
+  let machines: MachinesByRole;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(4);
-    machines = await findParts(lab);
+    await bootFreshLab(4);
+    machines = await machinesByRole(lab);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   describe("the worker loses power", () => {
     let name = "";
@@ -103,12 +103,12 @@ describe("a cluster of three servers and a worker", function () {
       const name = await nodeNameOf(isolated?.number ?? 0);
       const rest = [...others, machines.worker].map((machine) => machine.name).join(",");
       await must(["partition", `${isolated?.name}|${rest}`]);
-      await timed("a write by the majority", () => writes(others[0]));
+      await timed("a write by the majority", () => acceptsWrite(others[0]));
       await timed("the isolated server is not Ready", async () => {
         const seen = await kubectlOn(others[0], ["get", "clusternode", name, "--output=json"]);
         return seen !== undefined && !isReady(JSON.parse(seen) as never);
       });
-      expect(await writes(isolated)).to.equal(false);
+      expect(await acceptsWrite(isolated)).to.equal(false);
     });
 
     it("the cluster recovers when the partition heals", async () => {
@@ -120,7 +120,7 @@ describe("a cluster of three servers and a worker", function () {
   });
 
   describe("a daemon is restarted and killed on a healthy cluster", () =>
-    describeDaemons(() => machines, MOST_DELICATE));
+    describeDaemons(() => machines, CRITICAL_DAEMONS));
 
   describe("a node floods another's gossip port with invalid datagrams", () => describeFlood(() => machines));
 
@@ -128,22 +128,22 @@ describe("a cluster of three servers and a worker", function () {
     it("SLURM accepts jobs throughout, no node loses its readiness, and the API accepts writes again", async function () {
       this.timeout(8 * MINUTE_MS);
       await timed("SLURM is healthy", async () => (await nodeStates(1))?.["idle"] === 4);
-      const slurm = await SlurmUse.begin(lab);
+      const slurm = await SlurmUse.start(lab);
       const before = await readySince();
       const freeze = (machine: Machine) => signalProgram(machine, "kube-apiserver", "STOP");
       const frozen = await Promise.all(machines.servers.map(freeze));
       try {
-        expect(await writes(machines.servers[0])).to.equal(false);
-        await slurm.goOn(MINUTE_MS);
+        expect(await acceptsWrite(machines.servers[0])).to.equal(false);
+        await slurm.submitFor(MINUTE_MS);
       } finally {
         await Promise.all(machines.servers.map((machine, at) => thaw(machine, frozen[at] ?? [])));
       }
-      await timed("a write", () => writes(machines.servers[0]));
+      await timed("a write", () => acceptsWrite(machines.servers[0]));
       await timed("all Ready", () => allReady(4));
       // Heartbeats that were missed during the API outage must not count against a node.
       await delay(20_000);
       expect(await readySince()).to.deep.equal(before);
-      await slurm.expectUnmoved();
+      await slurm.expectSameController();
     });
   });
 

@@ -3,11 +3,11 @@ import { shuffled } from "@cluster-os/std";
 import { systemRng } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { machineOf } from "../../support/machines.ts";
-import { kubectlOn } from "../../support/own-api.ts";
+import { kubectlOn } from "../../support/local-kubectl.ts";
 import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
-import { copiesBeside, isFailoverReady, isReplicated, isStartSaved } from "../../support/slurm-state.ts";
+import { otherReplicas, isFailoverReady, isReplicated, isStartSaved } from "../../support/slurm-state.ts";
 import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
-import { becomeWell, rolesOf, statuses } from "../../support/well.ts";
+import { waitUntilHealthy, rolesOf, statuses } from "../../support/health.ts";
 
 type Timing = "at once" | "one after the other";
 
@@ -29,7 +29,7 @@ export function describePower(lab: Lab): void {
       const job = await startJob(lab, login);
       await inRandomOrder("off", machines, off, (machine) => machine.kill());
       await inRandomOrder("on", machines, on, (machine) => machine.start());
-      await becomeWell(lab);
+      await waitUntilHealthy(lab);
       expect(await identities(lab)).to.deep.equal(before);
       const [next] = (await rolesOf(lab)).servers;
       expect(await kubectlOn(next, ["get", "configmap", object, "--output=name"])).to.include(object);
@@ -49,7 +49,7 @@ async function startJob(lab: Lab, login: Machine): Promise<string> {
   await timed("its start is replicated", async () => {
     const controller = await machineOf(lab, (await slurmCluster()).status?.activeController?.node ?? "");
     if (!(await isStartSaved(controller, id))) return false;
-    const replicas = await copiesBeside(lab, controller);
+    const replicas = await otherReplicas(lab, controller);
     return (await Promise.all(replicas.map((replica) => isReplicated(controller, replica)))).every(Boolean);
   });
   return id;

@@ -1,7 +1,7 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { LAB, must } from "../../support/cluster-os.ts";
-import { endLab, MINUTE_MS } from "../../support/scenario.ts";
-import { becomeWell, rolesOf } from "../../support/well.ts";
+import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
+import { waitUntilHealthy, rolesOf } from "../../support/health.ts";
 import { describeCertificates } from "./certificates.part.ts";
 import { describeClock } from "./clock.part.ts";
 import { describeDisk } from "./disk.part.ts";
@@ -25,10 +25,10 @@ describe(`a cluster of ${MACHINES} nodes loses no acknowledged write`, function 
     if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
     const up = ["up", "--nodes", String(MACHINES), "--failed-server-grace", GRACE, "--timeout", "780"];
     await must(up);
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   afterEach("remove the faults of a failed test", async function () {
     if (this.currentTest?.state !== "failed") return;

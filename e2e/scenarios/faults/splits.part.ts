@@ -1,8 +1,8 @@
 import type { Lab, Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { writes } from "../../support/own-api.ts";
+import { acceptsWrite } from "../../support/local-kubectl.ts";
 import { timed } from "../../support/scenario.ts";
-import { becomeWell, rolesOf, statusOf } from "../../support/well.ts";
+import { waitUntilHealthy, rolesOf, statusOf } from "../../support/health.ts";
 
 /** Partitions the network with servers on both sides. The minority has one of the three servers, and zero or one workers. */
 export function describeSplits(lab: Lab, machines: number): void {
@@ -13,8 +13,8 @@ export function describeSplits(lab: Lab, machines: number): void {
       const minority = [...roles.servers.slice(0, 1), ...roles.workers.slice(0, workers)];
       const majority = [...roles.servers.slice(1), ...roles.workers.slice(workers)];
       await lab.partition([numbers(minority), numbers(majority)]);
-      await timed("a write by the majority", () => writes(majority[0]));
-      expect(await writes(minority[0]), "a write by the minority").to.equal(false);
+      await timed("a write by the majority", () => acceptsWrite(majority[0]));
+      expect(await acceptsWrite(minority[0]), "a write by the minority").to.equal(false);
       await timed("each side sees the other as failed", async () => {
         const [one, other] = await Promise.all(
           [minority, majority].map(([machine]) => statusOf(machine as Machine)),
@@ -22,10 +22,10 @@ export function describeSplits(lab: Lab, machines: number): void {
         return one?.members.failed === majority.length && other?.members.failed === minority.length;
       });
       // Check again now that both sides have detected the partition.
-      expect(await writes(minority[0]), "a write by the minority").to.equal(false);
-      expect(await writes(majority[0]), "a write by the majority").to.equal(true);
+      expect(await acceptsWrite(minority[0]), "a write by the minority").to.equal(false);
+      expect(await acceptsWrite(majority[0]), "a write by the majority").to.equal(true);
       await lab.heal();
-      await becomeWell(lab);
+      await waitUntilHealthy(lab);
     });
   }
 }

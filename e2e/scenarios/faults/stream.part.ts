@@ -2,7 +2,7 @@ import type { Lab, Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { signalProgram, type Program } from "../../support/programs.ts";
 import { timed } from "../../support/scenario.ts";
-import { becomeWell, etcdLeader, rolesOf, statusOf } from "../../support/well.ts";
+import { waitUntilHealthy, etcdLeader, rolesOf, statusOf } from "../../support/health.ts";
 import { WriteStream } from "../../support/write-stream.ts";
 
 const PER_SECOND = 200;
@@ -45,7 +45,7 @@ export function describeStream(lab: Lab): void {
       return leader !== undefined && leader !== name;
     });
     await machine.start();
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
   }
 
   /** Kills a process with SIGKILL, and waits until its supervisor has restarted it and the cluster is healthy. */
@@ -56,6 +56,6 @@ export function describeStream(lab: Lab): void {
       const { exitCode, stdout } = await machine.exec(["pidof", program]);
       return exitCode === 0 && stdout.trim() !== pids[0];
     });
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
   }
 }

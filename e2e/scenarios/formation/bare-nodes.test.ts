@@ -14,7 +14,7 @@ import {
   meshAddressOf,
   nodeNameOf,
 } from "../../support/nodes.ts";
-import { endLab, keepJournalsIfFailed } from "../../support/scenario.ts";
+import { tearDownLab, keepJournalsIfFailed } from "../../support/scenario.ts";
 import { expectCleanTeardown } from "../../support/teardown.ts";
 import { describeFirewall } from "./firewall.part.ts";
 import { describeLaterMachine } from "./later-machine.part.ts";
@@ -39,7 +39,7 @@ describe("bare nodes become a cluster", function () {
     printed = await must(["up", "--nodes", "3", "--network", "link-local", "--timeout", "780"]);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   describe("up", () => {
     it("shows the nodes discovering each other and becoming Ready", () => {

@@ -3,7 +3,7 @@ import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
 import { clusterNodes, etcdVoters, isReady } from "../../support/nodes.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 
 const CONFIG_FILE = "/etc/cluster-os/cluster-os.yaml";
@@ -26,12 +26,12 @@ describe("a cluster that grows from one machine to five and shrinks to three", f
 
   before("one machine boots", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(1, "--expect", "1");
+    await bootFreshLab(1, "--expect", "1");
     const [first] = await lab.machines();
     config = await (first ?? expect.fail("no machine")).run(["cat", CONFIG_FILE]);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("one machine is a cluster with one voter", async () => {
     expect(await etcdVoters(1)).to.have.length(1);

@@ -2,7 +2,7 @@ import type { ClusterStatus } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
-import { endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 
 describe("two pairs of machines that are partitioned from each other while they boot", function () {
   this.timeout(8 * MINUTE_MS);
@@ -31,7 +31,7 @@ describe("two pairs of machines that are partitioned from each other while they 
     expect(await clusterOf(left[0]!)).to.not.equal(await clusterOf(right[0]!));
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("merge soon after they discover each other, if one of the clusters is unused", async () => {
     await kubectl(left, ["create", "configmap", "mine", "--from-literal=kept=yes"]);

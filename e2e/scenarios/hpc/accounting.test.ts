@@ -7,8 +7,8 @@ import { expect } from "chai";
 import { execa } from "execa";
 import { must, patch } from "../../support/cluster-os.ts";
 import type { LabNode } from "../../support/machines.ts";
-import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
-import { awaitSave, copiesBeside, isReplicated } from "../../support/slurm-state.ts";
+import { tearDownLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { awaitSave, otherReplicas, isReplicated } from "../../support/slurm-state.ts";
 import { slurmCluster } from "../../support/slurm.ts";
 import { addUser, runAs, uniqueName } from "../../support/users.ts";
 import { StorageCluster } from "../storage/cluster.ts";
@@ -191,7 +191,7 @@ function disruptive(): void {
     await expectRecord(earlier, "FAILED|5:0");
     // The next controller requeues a job whose end it has not received, which changes the record.
     await login.machine.run(["scancel", await awaitSave(failed.machine, login.machine)]);
-    for (const replica of await copiesBeside(cluster.lab, failed.machine))
+    for (const replica of await otherReplicas(cluster.lab, failed.machine))
       await timed("the job's end is replicated", () => isReplicated(failed.machine, replica));
     await failed.machine.kill();
     try {
@@ -229,7 +229,7 @@ describe("SLURM accounting", function () {
     await cluster.machines[0]?.exec(["scancel", `--user=${user}`]);
     await must(["user", "remove", user]).catch(() => undefined);
   });
-  after(endLab);
+  after(tearDownLab);
 
   describe("job scripts", jobScripts);
   describe("records", records);

@@ -4,9 +4,9 @@ import type { Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { must, patch } from "../../support/cluster-os.ts";
-import { findingKinds, found } from "../../support/doctor.ts";
+import { findingKinds, waitForFinding } from "../../support/doctor.ts";
 import type { LabNode } from "../../support/machines.ts";
-import { endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { tearDownLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isReplicated, isStartSaved } from "../../support/slurm-state.ts";
 import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
 import { metadataNode } from "../../support/storage.ts";
@@ -58,7 +58,7 @@ describe("node health and the MPI network (disruptive)", function () {
     [controller, node, other] = cluster.three(cluster.nodes.find(({ name }) => name === active));
   });
   after(() => must(["kubectl", "delete", "clusteruser", user, "--ignore-not-found", "--wait=false"]));
-  after(endLab);
+  after(tearDownLab);
 
   it("a full spool drains a node until there is room, its job then runs, and an administrator's drain stays", async () => {
     await using undo = new AsyncDisposableStack();
@@ -71,7 +71,7 @@ describe("node health and the MPI network (disruptive)", function () {
     await scontrol("release", job);
     await waitForReason(node, `cluster-os: ${FULL}`);
     expect(await jobState(controller.machine, job)).to.equal("PENDING");
-    expect((await found(node.machine.name, "slurm-node-unhealthy", PATIENT_MS)).what).to.equal(FULL);
+    expect((await waitForFinding(node.machine.name, "slurm-node-unhealthy", PATIENT_MS)).what).to.equal(FULL);
     expect((await slurmCluster()).status?.drains?.map((drain) => drain.node)).to.include(other.name);
 
     for (const { machine } of [other, node]) await machine.run(["rm", `${SPOOL}/filler`]);

@@ -10,7 +10,7 @@ import {
   waitForState,
 } from "../../support/job-limits.ts";
 import type { LabNode } from "../../support/machines.ts";
-import { endLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { tearDownLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
 import { jobState, MPI_PROGRAM, nodeStates, slurmCluster } from "../../support/slurm.ts";
 import { StorageCluster } from "../storage/cluster.ts";
 
@@ -29,7 +29,7 @@ describe("job confinement", function () {
     await cluster.becomeHealthy();
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   describe("limits", describeLimits);
   describe("dummy GPUs (disruptive)", describeGpus);

@@ -19,7 +19,7 @@ import {
 } from "../../support/jupyter.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
-import { bootAnew, eventually, MINUTE_MS, SLOW_NODES, timed } from "../../support/scenario.ts";
+import { bootFreshLab, eventually, MINUTE_MS, SLOW_NODES, timed } from "../../support/scenario.ts";
 import { hasSharedHome } from "../../support/storage.ts";
 import { uniqueName } from "../../support/users.ts";
 
@@ -37,7 +37,7 @@ export class JupyterCluster {
       machines.map((one) => one.run(["test", "-e", JUPYTER_PACKAGE_PATH])),
     );
     if (!found.some(({ status }) => status === "fulfilled"))
-      await bootAnew(3, "--features", "jupyter", ...SLOW_NODES);
+      await bootFreshLab(3, "--features", "jupyter", ...SLOW_NODES);
   }
 
   /** Starts machines that are off, and waits until all have /home and the hub responds. */

@@ -4,7 +4,7 @@
  *
  *     CLUSTER_OS_KEEP_LAB=1 node --conditions=@cluster-os/source run.ts jupyter --grep mDNS
  */
-import { endLab, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
+import { tearDownLab, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
 import { access } from "./access.part.ts";
 import { browser } from "./browser.part.ts";
 import { JupyterCluster } from "./cluster.ts";
@@ -23,7 +23,7 @@ describe("JupyterHub", function () {
   beforeEach("the hub is ready", () => cluster.becomeReady());
   afterEach("the test's servers stop", () => cluster.stopServers());
   after(() => waitAtLeast(0));
-  after(endLab);
+  after(tearDownLab);
 
   for (const [name, part] of Object.entries({ browser, access, example, failover, spawns, releases }))
     describe(name, () => part(cluster));

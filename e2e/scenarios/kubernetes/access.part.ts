@@ -126,7 +126,7 @@ function withKubeconfig(cluster: KubernetesCluster): void {
     try {
       await alan.run(["auth", "can-i", "*", "*", "--all-namespaces"]);
       await must(["kubeconfig", "--user", alan.user, "--revoke"]);
-      await alan.isRefused();
+      await alan.waitUntilRejected();
     } finally {
       await alan.remove();
     }
@@ -135,11 +135,11 @@ function withKubeconfig(cluster: KubernetesCluster): void {
   it("disabling the user ends the access, and only a new kubeconfig restores it", async () => {
     const old = ada;
     await must(["user", "disable", old.user, "--no-wait"]);
-    await old.isRefused();
+    await old.waitUntilRejected();
     expect((await clusterOs(["kubeconfig", "--user", old.user])).stderr).to.contain("is disabled");
     await must(["user", "enable", old.user, "--no-wait"]);
     ada = await LaptopKubectl.forUser(lab, old.user);
     await eventually("the new kubeconfig works", () => ada.run(LIST_PODS));
-    await old.isRefused();
+    await old.waitUntilRejected();
   });
 }

@@ -86,7 +86,7 @@ export function guide(cluster: KubernetesCluster): void {
       await client.run(["config", "set-cluster", "cluster-os", ...server]);
       await eventually("kubectl works through the tunnel", () => client.run(LIST_PODS));
       await must(["kubeconfig", "--user", client.user, "--revoke"]);
-      await client.isRefused();
+      await client.waitUntilRejected();
     } finally {
       await client.shell(`${ssh} -O exit ${target}`);
     }

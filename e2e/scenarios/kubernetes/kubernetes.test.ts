@@ -4,7 +4,7 @@
  *     CLUSTER_OS_KEEP_LAB=1 node --conditions=@cluster-os/source run.ts kubernetes --grep NetworkPolicy
  */
 import { helm } from "@cluster-os/tools/helm";
-import { endLab, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
+import { tearDownLab, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
 import { access } from "./access.part.ts";
 import { KubernetesCluster } from "./cluster.ts";
 import { guide } from "./guide.part.ts";
@@ -21,7 +21,7 @@ describe("Kubernetes from a laptop", function () {
   before(() => waitAtLeast(4 * MINUTE_MS, 1500));
   before("helm is built while the host is idle", () => helm());
   before("three nodes boot", () => cluster.boot());
-  after(endLab);
+  after(tearDownLab);
   after(() => waitAtLeast(0));
 
   // `access` starts with a closed port. The parts from `registries` on restart or stop parts of the cluster.

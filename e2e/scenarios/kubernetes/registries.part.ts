@@ -56,7 +56,7 @@ export function registries(cluster: KubernetesCluster): void {
   it("trusts a private CA only once it is set", async () => {
     const image = `${TLS_REGISTRY}/${await publish("private")}`;
     await images.untilState(await images.startPod({ image }), "unknown authority");
-    await configure({ registries: { certificateAuthorities: [await registry.authority()] } });
+    await configure({ registries: { certificateAuthorities: [await registry.caCertificate()] } });
     await untilOnAll("the CA is set", `test -e ${HOSTS}/_default/hosts.toml`);
     expect(await images.messageIn(image)).to.equal("private");
   });
@@ -67,7 +67,7 @@ export function registries(cluster: KubernetesCluster): void {
     const running = await images.stateOf(pod);
     await configure({
       proxy: { url: PROXY_URL },
-      registries: { certificateAuthorities: [await registry.authority()] },
+      registries: { certificateAuthorities: [await registry.caCertificate()] },
     });
     await untilOnAll("containerd has the proxy", `${hasProxy} && ${isApplied}`);
     expect(await images.messageIn(`${TLS_REGISTRY}/${await publish("proxied")}`)).to.equal("proxied");

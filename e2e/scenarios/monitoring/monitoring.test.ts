@@ -5,7 +5,7 @@ import { expect } from "chai";
 import { must, patch } from "../../support/cluster-os.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { clusterNodes } from "../../support/nodes.ts";
-import { endLab, eventually, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
+import { tearDownLab, eventually, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
 import { JupyterCluster } from "../jupyter/cluster.ts";
 import { supportBundle } from "./support-bundle.part.ts";
 
@@ -48,7 +48,7 @@ describe("monitoring (disruptive)", function () {
     await setMonitoring(true);
   });
   after(() => waitAtLeast(0));
-  after(endLab);
+  after(tearDownLab);
 
   describe("with all nodes on", () => {
     it("Prometheus scrapes every target", async () => {

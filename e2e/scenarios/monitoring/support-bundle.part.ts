@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { kubectlJson } from "../../support/cluster-os.ts";
 import { addHubUser, NAMESPACE_FLAG, newPassword } from "../../support/jupyter.ts";
 import type { LabNode } from "../../support/machines.ts";
-import { joinTokens, secretsOf, toldIn, type Secret } from "../../support/secrets/secrets.ts";
+import { joinTokens, secretsOf, secretsIn, type Secret } from "../../support/secrets/secrets.ts";
 import { uniqueName } from "../../support/users.ts";
 import type { JupyterCluster } from "../jupyter/cluster.ts";
 
@@ -59,7 +59,7 @@ export function supportBundle(cluster: JupyterCluster, server: () => LabNode): v
       name,
       bytes: Buffer.from(name),
     }));
-    expect(toldIn(await read(""), [...secrets.flat(), ...texts])).to.deep.equal([REDACTED_URL]);
+    expect(secretsIn(await read(""), [...secrets.flat(), ...texts])).to.deep.equal([REDACTED_URL]);
   });
 }
 

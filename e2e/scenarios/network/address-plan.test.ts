@@ -1,10 +1,10 @@
 import { Lab } from "@cluster-os/lab";
 import { expect } from "chai";
 import { LAB } from "../../support/cluster-os.ts";
-import { findingKinds, found } from "../../support/doctor.ts";
+import { findingKinds, waitForFinding } from "../../support/doctor.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
 import { waitForLeases } from "../../support/network/leases.ts";
-import { bootAnew, endLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
 
 /** Inside 10.86.0.0/16, the mesh network of the default plan. */
 const SUBNET = "10.86.5.0/24";
@@ -23,12 +23,12 @@ describe("a LAN inside the default address plan, whose leases arrive late", func
 
   before("two nodes boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(2, "--lan-subnet", SUBNET, "--lease-delay", String(LEASE_DELAY_S));
+    await bootFreshLab(2, "--lan-subnet", SUBNET, "--lease-delay", String(LEASE_DELAY_S));
     nodes = await labNodes(lab);
     leases = await waitForLeases(await lab.machines());
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("the cluster picks another plan", () => {
     expect(nodes).to.have.length(2);
@@ -45,7 +45,7 @@ describe("a LAN inside the default address plan, whose leases arrive late", func
     const prefix = `${meshAddress.split(".", 2).join(".")}.200`;
     await machine.run(["ip", "address", "add", `${prefix}.7/24`, "dev", "eth0"]);
     try {
-      expect((await found(machine.name, "address-plan-overlap", MINUTE_MS)).what).to.include(prefix);
+      expect((await waitForFinding(machine.name, "address-plan-overlap", MINUTE_MS)).what).to.include(prefix);
     } finally {
       await machine.run(["ip", "address", "delete", `${prefix}.7/24`, "dev", "eth0"]);
     }

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { examine, findingKinds } from "../../support/doctor.ts";
 import { eventually } from "../../support/scenario.ts";
-import { becomeWell } from "../../support/well.ts";
+import { waitUntilHealthy } from "../../support/health.ts";
 import type { LanCluster } from "./lan-cluster.ts";
 
 /** It lets gossip and WireGuard pass on the LAN, so only a real connection over the mesh shows the fault. */
@@ -18,7 +18,7 @@ export function describeForeignFirewall({ lab, node }: LanCluster): void {
     const { machine } = node(2);
     const expectNoFinding = async () =>
       expect(await findingKinds(machine.name)).to.not.include("foreign-firewall");
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
     await expectNoFinding();
     await machine.run(["nft", "--file", "-"], { stdin: Buffer.from(TABLE) });
     try {
@@ -33,6 +33,6 @@ export function describeForeignFirewall({ lab, node }: LanCluster): void {
       await machine.run(["nft", "delete", "table", "inet", "site"]);
     }
     await eventually("the finding clears", expectNoFinding);
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
   });
 }

@@ -5,7 +5,7 @@ import { labNodes, type LabNode } from "../../support/machines.ts";
 import { waitForLeases } from "../../support/network/leases.ts";
 import { expectOutsideNameInPods } from "../../support/network/names.ts";
 import { expectNodePortFromLaptop } from "../../support/network/node-port.ts";
-import { bootAnew, endLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
 import { describeForeignFirewall } from "./foreign-firewall.part.ts";
 import { describeJobs } from "./jobs.part.ts";
 import type { LanCluster } from "./lan-cluster.ts";
@@ -34,7 +34,14 @@ describe("three nodes behind an ordinary router", function () {
 
   before("the cluster forms while the router is off, and then the router starts", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(NODES, "--no-wait", "--lease-delay", String(LEASE_DELAY_S), "--config-line", ADDRESS_PLAN);
+    await bootFreshLab(
+      NODES,
+      "--no-wait",
+      "--lease-delay",
+      String(LEASE_DELAY_S),
+      "--config-line",
+      ADDRESS_PLAN,
+    );
     await lab.router().stop();
     await must(["up", "--nodes", String(NODES), "--timeout", "780"]);
     nodes = await labNodes(lab);
@@ -43,7 +50,7 @@ describe("three nodes behind an ordinary router", function () {
     await waitForLeases(await lab.machines());
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("pods resolve outside names within a minute after the first name server appears", async () => {
     expect(leasesAtFormation).to.deep.equal([undefined, undefined, undefined]);

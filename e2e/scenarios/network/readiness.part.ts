@@ -5,7 +5,7 @@ import { probe } from "../../support/network/probe.ts";
 import { allReady, type ClusterNodeObject } from "../../support/nodes.ts";
 import { signalProgram, thaw } from "../../support/programs.ts";
 import { MINUTE_MS, timed } from "../../support/scenario.ts";
-import { becomeWell, statusOf } from "../../support/well.ts";
+import { waitUntilHealthy, statusOf } from "../../support/health.ts";
 import { isNodeReady, lastHeartbeat } from "./kubernetes-node.ts";
 import type { LanCluster } from "./lan-cluster.ts";
 
@@ -16,7 +16,7 @@ const POD_TIMEOUT_MS = 40_000;
 export function describeReadiness({ lab, nodes, node }: LanCluster): void {
   const target = () => node(3);
 
-  beforeEach("the cluster is healthy", () => becomeWell(lab));
+  beforeEach("the cluster is healthy", () => waitUntilHealthy(lab));
 
   it("a ClusterNode is not Ready while its Node is not Ready", async () => {
     const { machine, name } = target();

@@ -6,7 +6,7 @@ import { expectNodeNamesOn, resolveOn } from "../../support/network/names.ts";
 import { mustProbe } from "../../support/network/probe.ts";
 import { eventually, timed } from "../../support/scenario.ts";
 import { onMachine, waitForIdle } from "../../support/slurm.ts";
-import { becomeWell } from "../../support/well.ts";
+import { waitUntilHealthy } from "../../support/health.ts";
 import { isNodeReady, kubernetesNode, lastHeartbeat } from "./kubernetes-node.ts";
 import type { LanCluster } from "./lan-cluster.ts";
 
@@ -18,7 +18,7 @@ export function describeRepair({ lab, nodes, node }: LanCluster): void {
       expect((await target().machine.run(["hostname"])).trim()).to.equal(target().name);
     });
 
-  beforeEach("the cluster is healthy", () => becomeWell(lab));
+  beforeEach("the cluster is healthy", () => waitUntilHealthy(lab));
 
   it("its host name", async () => {
     await target().machine.run(["hostname", "other"]);

@@ -4,9 +4,9 @@ import { renderTest } from "@cluster-os/tools/chart";
 import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { clusterOs, kubectlJson, LAB, must } from "../../support/cluster-os.ts";
-import { findParts, machineOf, readySince, type Parts } from "../../support/machines.ts";
+import { machinesByRole, machineOf, readySince, type MachinesByRole } from "../../support/machines.ts";
 import { allReady, clusterNodes, isReady, nodeNameOf } from "../../support/nodes.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { steal, type Thief } from "../../support/stolen.ts";
 
 const DEPLOYMENT = "deployment/clusternode-operator";
@@ -15,17 +15,17 @@ describe("clusternode-operator", function () {
   this.timeout(5 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let machines: Parts;
+  let machines: MachinesByRole;
   let worker = "";
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(4);
-    machines = await findParts(lab);
+    await bootFreshLab(4);
+    machines = await machinesByRole(lab);
     worker = await nodeNameOf(machines.worker.number);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   describe("its two replicas", () => {
     it("run on two nodes", async () => {

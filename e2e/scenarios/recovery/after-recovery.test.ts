@@ -3,12 +3,12 @@ import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
 import { nodeNameOf } from "../../support/nodes.ts";
-import { kubectlOn } from "../../support/own-api.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { kubectlOn } from "../../support/local-kubectl.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 import { takeSnapshot } from "../../support/snapshots.ts";
-import { autopilotLeader, becomeWell, etcdLeader, rolesOf } from "../../support/well.ts";
+import { autopilotLeader, waitUntilHealthy, etcdLeader, rolesOf } from "../../support/health.ts";
 
 describe("a cluster that changed after its last snapshot, and is restored from it", function () {
   this.timeout(6 * MINUTE_MS);
@@ -24,7 +24,7 @@ describe("a cluster that changed after its last snapshot, and is restored from i
     "a job is queued, a fourth node joins, the join key is rotated, and two servers are destroyed",
     async function () {
       this.timeout(20 * MINUTE_MS);
-      await bootAnew(3);
+      await bootFreshLab(3);
       await timed("all idle", async () => (await nodeStates(1))?.["idle"] === 3);
       await timed("three replicas", isFailoverReady);
       // The autopilot leader has the most cached state of the API that the restore will discard.
@@ -33,7 +33,7 @@ describe("a cluster that changed after its last snapshot, and is restored from i
       held = await submit(survivor, "--hold", "--wrap=true");
       const snapshot = await takeSnapshot(lab, survivor);
       fourth = await lab.add(await survivor.run(["cat", "/etc/cluster-os/cluster-os.yaml"]));
-      await becomeWell(lab);
+      await waitUntilHealthy(lab);
       joinKey = await must(["join-key", "rotate"]);
       for (const machine of failed) await machine.kill();
       const recover = ["recover", survivor.name, "--from", snapshot];
@@ -44,7 +44,7 @@ describe("a cluster that changed after its last snapshot, and is restored from i
     },
   );
 
-  after(endLab);
+  after(tearDownLab);
 
   it("registers the node that joined after the snapshot again", async () => {
     const name = await nodeNameOf(fourth.number);
@@ -81,7 +81,7 @@ describe("a cluster that changed after its last snapshot, and is restored from i
   it("takes the failed servers back if they return", async () => {
     const laterJob = await submit(fourth, "--hold", "--wrap=true");
     for (const machine of failed) await machine.start();
-    await becomeWell(lab);
+    await waitUntilHealthy(lab);
     await timed("three replicas", isFailoverReady);
     await timed("all idle", async () => (await nodeStates(fourth.number))?.["idle"] === 4);
     for (const job of [held, laterJob]) expect(await jobState(fourth, job)).to.equal("PENDING");

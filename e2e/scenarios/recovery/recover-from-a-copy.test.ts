@@ -1,12 +1,12 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
-import { findParts } from "../../support/machines.ts";
+import { machinesByRole } from "../../support/machines.ts";
 import { allReady, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
 import { signalProgram } from "../../support/programs.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { SNAPSHOTS, takeSnapshot } from "../../support/snapshots.ts";
-import { statusOf } from "../../support/well.ts";
+import { statusOf } from "../../support/health.ts";
 
 const ETCD_DATA = "/var/lib/etcd/member/snap/db";
 
@@ -22,10 +22,10 @@ describe("a control plane that is restored from a snapshot that only a worker ha
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(4);
+    await bootFreshLab(4);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   describe("two of three servers fail, and an administrator restores an earlier state", () => {
     it("the surviving server has no snapshot of its own, and the worker has one", failTwoServers);
@@ -73,7 +73,7 @@ describe("a control plane that is restored from a snapshot that only a worker ha
 
   /** Leaves one of three servers running, and the worker as the only node with a fresh snapshot. */
   async function failTwoServers(): Promise<void> {
-    const machines = await findParts(lab);
+    const machines = await machinesByRole(lab);
     worker = machines.worker;
     [survivor, ...failed] = machines.servers as [Machine, ...Machine[]];
     clusterId = (await statusOf(survivor)).clusterId;

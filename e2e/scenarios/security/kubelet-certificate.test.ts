@@ -1,9 +1,9 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { kubectlJson, LAB } from "../../support/cluster-os.ts";
-import { findParts, type Parts } from "../../support/machines.ts";
+import { machinesByRole, type MachinesByRole } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 
 const DIRECTORY = "/var/lib/kubelet/pki";
 const CERTIFICATE = `${DIRECTORY}/kubelet-client-current.pem`;
@@ -21,19 +21,19 @@ describe("a node that was off until its kubelet's certificate expired", function
   this.timeout(10 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let machines: Parts;
+  let machines: MachinesByRole;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(4);
-    machines = await findParts(lab);
+    await bootFreshLab(4);
+    machines = await machinesByRole(lab);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   for (const [what, machineOf] of [
-    ["a worker", ({ worker }: Parts) => worker],
-    ["a control-plane server", ({ servers }: Parts) => servers[0]],
+    ["a worker", ({ worker }: MachinesByRole) => worker],
+    ["a control-plane server", ({ servers }: MachinesByRole) => servers[0]],
   ] as const) {
     it(`${what} gets a new certificate automatically, and becomes Ready again`, async () => {
       const machine = machineOf(machines) ?? expect.fail("there is none");

@@ -2,10 +2,10 @@ import { findCondition, KEYS_REPLACED_ANNOTATION, type ClusterNodeObject } from 
 import { Lab } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must, namesOf } from "../../support/cluster-os.ts";
-import { findParts, type Parts } from "../../support/machines.ts";
+import { machinesByRole, type MachinesByRole } from "../../support/machines.ts";
 import { allReady, clusterNodes, nodeNameOf } from "../../support/nodes.ts";
-import { expectNewMungeKey, expectNewRingKey, isMember, isPeer } from "../../support/revocation.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { expectNewMungeKey, expectNewGossipKey, isMember, isPeer } from "../../support/revocation.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 
 const BOOTSTRAP = "cluster-os-bootstrap";
 
@@ -15,19 +15,19 @@ describe("a revoked node", function () {
   this.bail(true);
 
   const lab = new Lab({ name: LAB });
-  let machines: Parts;
+  let machines: MachinesByRole;
   let revoked = "";
   let publicKey = "";
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(4);
-    machines = await findParts(lab);
+    await bootFreshLab(4);
+    machines = await machinesByRole(lab);
     revoked = await nodeNameOf(machines.worker.number);
     publicKey = (await machines.worker.run(["wg", "show", "cos0", "public-key"])).trim();
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("a worker cannot revoke nodes, and refers to a server", async () => {
     const { exitCode, stderr } = await machines.worker.exec(["cluster-os", "revoke", revoked]);
@@ -63,7 +63,7 @@ describe("a revoked node", function () {
   });
 
   it("does not get the new gossip key that the others use", async () => {
-    await expectNewRingKey(revoked);
+    await expectNewGossipKey(revoked);
   });
 
   it("cannot sign SLURM's messages any more, because the others have a new key", async () => {

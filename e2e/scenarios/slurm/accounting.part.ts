@@ -15,7 +15,7 @@ const LOGIN = {
 };
 
 /** Starts a database on a machine as a site would, and points SLURM's accounting at it. Returns the ID of a recorded job. */
-export async function accountFor(site: Machine): Promise<string> {
+export async function useSiteDatabase(site: Machine): Promise<string> {
   await serveDatabase(site);
   const name = await nodeNameOf(site.number);
   const node = (await clusterNodes()).find(({ metadata }) => metadata.name === name);
@@ -34,7 +34,7 @@ export async function isAccountedFor(machine: Machine, id: string): Promise<bool
 }
 
 /** Removes the database from the SlurmCluster's spec. */
-export async function accountNoMore(): Promise<void> {
+export async function removeSiteDatabase(): Promise<void> {
   await setDatabase(null);
   await timed("SLURM without a database", async () => {
     const { metadata, status } = await slurmCluster();

@@ -2,18 +2,18 @@ import { join } from "node:path";
 import { findArtifacts, type Lab, type Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { giveClockBack, setClock, takeClock } from "../../support/clock.ts";
+import { removeFakeClock, setClock, installFakeClock } from "../../support/clock.ts";
 import { machineOf } from "../../support/machines.ts";
 import { installPackages } from "../../support/packages.ts";
 import { timed } from "../../support/scenario.ts";
-import { haveJobsSaved, repeated, startBurst } from "../../support/slurm-burst.ts";
+import { ensureJobsSaved, repeated, startBurst } from "../../support/slurm-burst.ts";
 import {
   findSlurmctld,
   nodeStates,
   slurmCluster,
   slurmctld,
-  slurmctldSaid,
-  TOOK_A_JOB,
+  slurmctldLogTimes,
+  ACCEPTED_JOB,
   TOOK_OVER,
 } from "../../support/slurm.ts";
 import { SlurmUse } from "../../support/slurm-use.ts";
@@ -54,18 +54,18 @@ export function describeAgent(lab: Lab, nodes: number): void {
   // The clock is not set to an hour ago, because the certificates of such a young cluster would not be valid yet.
   it("the controller's clock jumps an hour ahead and back: slurmctld keeps running, and accepts jobs", async () => {
     const controller = await controllerOf();
-    const slurm = await SlurmUse.begin(lab);
-    await takeClock(controller);
+    const slurm = await SlurmUse.start(lab);
+    await installFakeClock(controller);
     try {
       for (const offset of ["+1h", "+0"]) {
         await setClock(controller, offset);
-        await slurm.goOn(LEASE_MS);
+        await slurm.submitFor(LEASE_MS);
       }
     } finally {
-      await giveClockBack(controller);
+      await removeFakeClock(controller);
     }
-    await slurm.goOn(LEASE_MS);
-    await slurm.expectUnmoved();
+    await slurm.submitFor(LEASE_MS);
+    await slurm.expectSameController();
   });
 
   for (const [name, unit] of [
@@ -77,7 +77,7 @@ export function describeAgent(lab: Lab, nodes: number): void {
       const before = await slurmctld(frozen.number);
       const others = (await lab.machines()).filter(({ number }) => number !== frozen.number);
       const [user = expect.fail("one machine only")] = others;
-      await haveJobsSaved(frozen, user);
+      await ensureJobsSaved(frozen, user);
       const stopBurst = await startBurst(user);
       await frozen.run(["systemctl", "kill", "--signal=SIGSTOP", unit]);
       const frozenFor = delay(2 * LEASE_MS);
@@ -98,8 +98,8 @@ export function describeAgent(lab: Lab, nodes: number): void {
       expect(repeated(ids), "duplicate job IDs").to.deep.equal([]);
       expect(lostLater).to.equal(0);
       if (next.number === frozen.number) return;
-      const tookOverMs = (await slurmctldSaid(next, TOOK_OVER)).at(-1) ?? NaN;
-      const lastMs = (await slurmctldSaid(frozen, TOOK_A_JOB)).at(-1) ?? NaN;
+      const tookOverMs = (await slurmctldLogTimes(next, TOOK_OVER)).at(-1) ?? NaN;
+      const lastMs = (await slurmctldLogTimes(frozen, ACCEPTED_JOB)).at(-1) ?? NaN;
       console.log(
         `        (its last job was accepted ${((tookOverMs - lastMs) / 1000).toFixed(1)} s before the next one took over)`,
       );

@@ -6,8 +6,8 @@ import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
 import { machineOf } from "../../support/machines.ts";
 import { nodeNameOf } from "../../support/nodes.ts";
 import { signalProgram, thaw } from "../../support/programs.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
-import { exchange, haveKey } from "../../support/slurm-keys.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { rotateSlurmKey, haveKey } from "../../support/slurm-keys.ts";
 import { describeLoad, startLoad } from "../../support/slurm-load.ts";
 import { SlurmUse } from "../../support/slurm-use.ts";
 import { describeSecrets } from "../../support/secrets/scan.ts";
@@ -31,18 +31,18 @@ describe("SLURM's messages signed by auth/slurm", function () {
   before("three machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
     if (process.env["CLUSTER_OS_USE_LAB"] === undefined) {
-      await bootAnew(NODES);
+      await bootFreshLab(NODES);
     }
     machines = await lab.machines();
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("munge's key is rotated under load: no job is lost, and almost no command fails", async () => {
     await apply("munge");
     await allIdle();
     const load = await startLoad(machines, "munge");
-    await exchange("munge");
+    await rotateSlurmKey("munge");
     const result = await load.stop();
     console.log(`        (munge: ${describeLoad(result)})`);
     expect(result.jobs.submitted, "submitted jobs").to.be.greaterThan(0);
@@ -91,7 +91,7 @@ describe("SLURM's messages signed by auth/slurm", function () {
     const before = await keysOn(machines);
     expect(before).to.have.length(1);
     const load = await startLoad(machines, "slurm");
-    await exchange("slurm", { auth: "slurm" });
+    await rotateSlurmKey("slurm", { auth: "slurm" });
     // In the last step of the rotation, the old key is no longer accepted.
     await timed("one key everywhere", async () => {
       const now = await keysOn(machines);
@@ -106,12 +106,12 @@ describe("SLURM's messages signed by auth/slurm", function () {
   });
 
   it("the controller of a recreated SlurmCluster keeps running without the API, like any other", async () => {
-    const slurm = await SlurmUse.begin(lab);
+    const slurm = await SlurmUse.start(lab);
     const frozen = await Promise.all(
       machines.map((machine) => signalProgram(machine, "kube-apiserver", "STOP")),
     );
     try {
-      await slurm.goOn(TWO_LEASES_MS);
+      await slurm.submitFor(TWO_LEASES_MS);
     } finally {
       await Promise.all(machines.map((machine, at) => thaw(machine, frozen[at] ?? [])));
     }
@@ -119,7 +119,7 @@ describe("SLURM's messages signed by auth/slurm", function () {
       "the API responds",
       async () => (await clusterOs(["kubectl", "get", "slurmclusters"])).exitCode === 0,
     );
-    await slurm.expectUnmoved();
+    await slurm.expectSameController();
   });
 
   it("slurmd and sackd can each be killed without removing the other's files", async () => {
@@ -144,7 +144,7 @@ describe("SLURM's messages signed by auth/slurm", function () {
       "a job is accepted",
       async () => (await submit(other ?? failed, "--wrap=true").catch(() => "")) !== "",
     );
-    const generation = await exchange("away", { away: name, auth: "slurm" }).finally(() =>
+    const generation = await rotateSlurmKey("away", { away: name, auth: "slurm" }).finally(() =>
       must(["start", failed.name]),
     );
     await timed("it has the key", () => haveKey(generation));

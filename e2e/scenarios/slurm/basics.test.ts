@@ -4,14 +4,14 @@ import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
 import { machineOf } from "../../support/machines.ts";
-import { endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isStartSaved } from "../../support/slurm-state.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, slurmctld, submit } from "../../support/slurm.ts";
 import { describeSecrets } from "../../support/secrets/scan.ts";
 import { describeJobs } from "./jobs.part.ts";
 import { describeKeys } from "./keys.part.ts";
 import { describeLogin } from "./login.part.ts";
-import { loseController } from "./loss.part.ts";
+import { failOverController } from "./failover.part.ts";
 import { describeRest } from "./rest.part.ts";
 
 const NODES = 3;
@@ -35,7 +35,7 @@ describe("SLURM", function () {
     }
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   const findController = async (): Promise<void> => {
     const { node } = (await slurmCluster()).status?.activeController ?? {};
@@ -99,7 +99,7 @@ describe("SLURM", function () {
 
   // The invalid configuration is still in the spec.
   it("the controller's node loses power: the next controller has its jobs, with their IDs", async () => {
-    await loseController(lab, { controller, other });
+    await failOverController(lab, { controller, other });
   });
 
   it("the next controller runs with the last valid configuration, and reports why", async () => {

@@ -1,12 +1,12 @@
 import { Lab } from "@cluster-os/lab";
 import { LAB } from "../../support/cluster-os.ts";
-import { findParts, type Parts } from "../../support/machines.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { machinesByRole, type MachinesByRole } from "../../support/machines.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 import { describeAgent } from "./agent.part.ts";
-import { describeEnded } from "./ended.part.ts";
+import { describeUnsavedCompletion } from "./unsaved-completion.part.ts";
 import { describeManyJobs } from "./many-jobs.part.ts";
-import { describeFullCopy, describeTwoLost } from "./copies.part.ts";
+import { describeFullReplica, describeTwoFailed } from "./replicas.part.ts";
 
 const NODES = 4;
 
@@ -14,20 +14,20 @@ describe("SLURM on three servers and a worker", function () {
   this.timeout(6 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let parts: Parts;
+  let parts: MachinesByRole;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(NODES);
-    parts = await findParts(lab);
+    await bootFreshLab(NODES);
+    parts = await machinesByRole(lab);
     await timed("all idle", async () => (await nodeStates(parts.worker.number))?.["idle"] === NODES);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
-  describeFullCopy(lab);
-  describeEnded(lab, NODES);
+  describeFullReplica(lab);
+  describeUnsavedCompletion(lab, NODES);
   describeAgent(lab, NODES);
   describeManyJobs(lab, NODES);
-  describeTwoLost(lab, () => parts);
+  describeTwoFailed(lab, () => parts);
 });

@@ -11,8 +11,8 @@ import {
   nodeStates,
   onMachine,
   slurmCluster,
-  slurmctldSaid,
-  TOOK_A_JOB,
+  slurmctldLogTimes,
+  ACCEPTED_JOB,
 } from "../../support/slurm.ts";
 
 /** Cordons the controller's node in Kubernetes while an administrator has drained another node in SLURM. */
@@ -35,7 +35,8 @@ export async function cordonController(lab: Lab): Promise<void> {
   });
   // Keep submitting jobs: only a clean shutdown of slurmctld is certain to save the last ones.
   const stopBurst = await startBurst(user);
-  const acceptedJobs = async () => (await slurmctldSaid(await machineOf(lab, before), TOOK_A_JOB)).length;
+  const acceptedJobs = async () =>
+    (await slurmctldLogTimes(await machineOf(lab, before), ACCEPTED_JOB)).length;
   const earlier = await acceptedJobs();
   await timed("jobs", async () => (await acceptedJobs()) > earlier + 10);
   await must(["kubectl", "cordon", before]);
@@ -45,7 +46,7 @@ export async function cordonController(lab: Lab): Promise<void> {
     return next !== before && (await findSlurmctld(await machineOf(lab, next))) !== undefined;
   });
   await timed("it responds", async () => (await nodeStates(user.number)) !== undefined);
-  const { told: jobCount, lost, lostLater, ids } = await stopBurst(await machineOf(lab, next));
+  const { acknowledged: jobCount, lost, lostLater, ids } = await stopBurst(await machineOf(lab, next));
   expect({ lost, lostLater, repeated: repeated(ids) }, `of ${jobCount} jobs`).to.deep.equal({
     lost: 0,
     lostLater: 0,

@@ -3,16 +3,16 @@ import type { Lab, Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { machineOf } from "../../support/machines.ts";
-import { kubectlOn } from "../../support/own-api.ts";
+import { kubectlOn } from "../../support/local-kubectl.ts";
 import { freezeAll, thawAll } from "../../support/programs.ts";
 import { timed } from "../../support/scenario.ts";
-import { haveJobsSaved, repeated, startBurst } from "../../support/slurm-burst.ts";
+import { ensureJobsSaved, repeated, startBurst } from "../../support/slurm-burst.ts";
 import {
   findSlurmctld,
   nodeStates,
   slurmCluster,
-  slurmctldSaid,
-  TOOK_A_JOB,
+  slurmctldLogTimes,
+  ACCEPTED_JOB,
   TOOK_OVER,
 } from "../../support/slurm.ts";
 
@@ -50,12 +50,12 @@ export function describeFencing(lab: Lab): void {
         const { conditions } = (await slurmCluster()).status ?? {};
         return findCondition(conditions, "FailoverReady")?.status === "True";
       });
-      await haveJobsSaved(controller, user);
+      await ensureJobsSaved(controller, user);
       // Keep submitting jobs on both sides.
       const bursts = [await startBurst(controller), await startBurst(user)];
 
       let next = controller;
-      const tookOver = async () => (await slurmctldSaid(next, TOOK_OVER)).at(-1) ?? NaN;
+      const tookOver = async () => (await slurmctldLogTimes(next, TOOK_OVER)).at(-1) ?? NaN;
       await fault.begin(lab, controller, others);
       const twoLeases = delay(TWO_LEASES_MS);
       try {
@@ -66,7 +66,7 @@ export function describeFencing(lab: Lab): void {
         });
         expect(await findSlurmctld(controller), "the old controller").to.equal(undefined);
         await timed("it accepts a job", async () => {
-          return ((await slurmctldSaid(next, TOOK_A_JOB)).at(-1) ?? NaN) > (await tookOver());
+          return ((await slurmctldLogTimes(next, ACCEPTED_JOB)).at(-1) ?? NaN) > (await tookOver());
         });
         await twoLeases;
       } finally {
@@ -79,7 +79,7 @@ export function describeFencing(lab: Lab): void {
       expect(repeated(survivals.flatMap(({ ids }) => ids)), "duplicate job IDs").to.deep.equal([]);
       expect(survivals.map(({ lostLater }) => lostLater)).to.deep.equal([0, 0]);
       const margin =
-        ((await tookOver()) - ((await slurmctldSaid(controller, TOOK_A_JOB)).at(-1) ?? NaN)) / 1000;
+        ((await tookOver()) - ((await slurmctldLogTimes(controller, ACCEPTED_JOB)).at(-1) ?? NaN)) / 1000;
       console.log(`        (its last job was accepted ${margin.toFixed(1)} s before the next one took over)`);
       expect(margin).to.be.above(0);
     });

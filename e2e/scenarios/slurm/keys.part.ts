@@ -4,7 +4,7 @@ import { must } from "../../support/cluster-os.ts";
 import { machineOf } from "../../support/machines.ts";
 import { nodeNameOf } from "../../support/nodes.ts";
 import { timed } from "../../support/scenario.ts";
-import { exchange, haveKey } from "../../support/slurm-keys.ts";
+import { rotateSlurmKey, haveKey } from "../../support/slurm-keys.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 
 const KEY = "/etc/munge/munge.key";
@@ -17,7 +17,7 @@ export function describeKeys(lab: Lab, nodes: number): void {
     const before = await keysOf(await lab.machines());
     const job = await submit(machine, `--nodes=${nodes}`, "--wrap=srun sleep 600");
     await timed("the job runs", async () => (await jobState(machine, job)) === "RUNNING");
-    await exchange("a test");
+    await rotateSlurmKey("a test");
     const after = await keysOf(await lab.machines());
     expect(after).to.have.length(1).and.not.include(before[0]);
     expect(await jobState(machine, job)).to.equal("RUNNING");
@@ -34,7 +34,7 @@ export function describeKeys(lab: Lab, nodes: number): void {
 }
 
 /** Rotates the key while a node is off. */
-export function describeKeyOfAbsent(lab: Lab, nodes: number): void {
+export function describeRotationWithNodeOff(lab: Lab, nodes: number): void {
   it("a node that was off gets the new key, and runs jobs", async () => {
     const controller = await machineOf(lab, (await slurmCluster()).status?.activeController?.node ?? "");
     const away =
@@ -42,7 +42,7 @@ export function describeKeyOfAbsent(lab: Lab, nodes: number): void {
       expect.fail("one machine only");
     const name = await nodeNameOf(away.number);
     await must(["kill", away.name]);
-    const generation = await exchange("another test", { away: name }).finally(() =>
+    const generation = await rotateSlurmKey("another test", { away: name }).finally(() =>
       must(["start", away.name]),
     );
     await timed("it has the key", () => haveKey(generation));

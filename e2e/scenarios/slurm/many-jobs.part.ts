@@ -2,7 +2,7 @@ import type { Lab, Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { machineOf } from "../../support/machines.ts";
 import { MINUTE_MS, timed } from "../../support/scenario.ts";
-import { copiesBeside, isFailoverReady, isReplicated, isSaved } from "../../support/slurm-state.ts";
+import { otherReplicas, isFailoverReady, isReplicated, isSaved } from "../../support/slurm-state.ts";
 import { nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 
 /** Each job has its own script. SLURM's default limit is 10,000, but the lab would take minutes to submit that many. */
@@ -24,7 +24,7 @@ export function describeManyJobs(lab: Lab, nodes: number): void {
     const marker = await submit(user, "--hold", `--job-name=${MARKER}`, "--wrap=true");
     await timed("saved", () => isSaved(controller, MARKER));
     await timed("on every replica", async () => {
-      const replicas = await copiesBeside(lab, controller);
+      const replicas = await otherReplicas(lab, controller);
       return (await Promise.all(replicas.map((replica) => isReplicated(controller, replica)))).every(Boolean);
     });
 

@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { LAB, must } from "../../support/cluster-os.ts";
 import { machineOf } from "../../support/machines.ts";
 import { clusterNodes } from "../../support/nodes.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 import { asUser, jobState, nodeStates, slurmCluster, submit, USER } from "../../support/slurm.ts";
 
@@ -21,7 +21,7 @@ describe("a SlurmCluster keeps its jobs through fundamental changes", function (
 
   before("four machines boot, and a job is queued", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(NODES);
+    await bootFreshLab(NODES);
     await apply({});
     await timed("three replicas", isFailoverReady);
     const holders = await replicas();
@@ -34,7 +34,7 @@ describe("a SlurmCluster keeps its jobs through fundamental changes", function (
     held = await submit(spare, "--hold", "--wrap=true");
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("nodeLabels exclude every node that has a replica: the controller hands its state over first", async () => {
     const nodeLabels = { use: "batch" };

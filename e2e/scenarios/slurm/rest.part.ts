@@ -146,7 +146,7 @@ export function describeRest(lab: Lab, other: () => Machine): void {
 }
 
 /** Whether the same token still works at the same host name, for use after a failover. */
-export async function answersRest(machine: Machine): Promise<boolean> {
+export async function isRestAvailable(machine: Machine): Promise<boolean> {
   return (await request(machine, "/ping/", (await secretOf("ada")).jwt)).status === 200;
 }
 

@@ -2,15 +2,15 @@ import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { LAB } from "../../support/cluster-os.ts";
 import { machineOf } from "../../support/machines.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { nodeStates, slurmCluster } from "../../support/slurm.ts";
 import { describeSecrets } from "../../support/secrets/scan.ts";
-import { describeKeyOfAbsent } from "./keys.part.ts";
-import { accountFor, accountNoMore, isAccountedFor, PASSWORD } from "./accounting.part.ts";
+import { describeRotationWithNodeOff } from "./keys.part.ts";
+import { useSiteDatabase, removeSiteDatabase, isAccountedFor, PASSWORD } from "./accounting.part.ts";
 import { cordonController } from "./cordon.part.ts";
 import { describeFencing } from "./fencing.part.ts";
 import { describeShare } from "./share.part.ts";
-import { wireUp } from "./topology.part.ts";
+import { testTopology } from "./topology.part.ts";
 
 const NODES = 3;
 
@@ -25,13 +25,13 @@ describe("SLURM with site-specific settings", function () {
   before("three machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
     if (process.env["CLUSTER_OS_USE_LAB"] === undefined) {
-      await bootAnew(NODES);
+      await bootFreshLab(NODES);
     }
     await timed("all idle", async () => (await nodeStates(1))?.["idle"] === NODES);
     await findController();
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   async function findController(): Promise<void> {
     const { node } = (await slurmCluster()).status?.activeController ?? {};
@@ -41,14 +41,14 @@ describe("SLURM with site-specific settings", function () {
   }
 
   it("a job runs across several switches, and --switches=1 keeps one on a single switch", async () => {
-    await wireUp(lab, { controller, nodes: NODES });
+    await testTopology(lab, { controller, nodes: NODES });
   });
 
   describeShare(() => other, NODES);
-  describeKeyOfAbsent(lab, NODES);
+  describeRotationWithNodeOff(lab, NODES);
 
   it("jobs are recorded in the site's database", async () => {
-    accounted = await accountFor(other);
+    accounted = await useSiteDatabase(other);
   });
 
   describeSecrets([1, 2, 3], [{ name: "the database's password", bytes: Buffer.from(PASSWORD) }]);
@@ -59,7 +59,7 @@ describe("SLURM with site-specific settings", function () {
     await timed("the accounting record, from the next controller", () =>
       isAccountedFor(controller, accounted),
     );
-    await accountNoMore();
+    await removeSiteDatabase();
   });
 
   describeFencing(lab);

@@ -8,7 +8,7 @@ import { onMachine, slurmctld } from "../../support/slurm.ts";
 const LABEL = "topology.kubernetes.io/rack";
 
 /** Puts one node on one switch and the rest on another. `controller` runs slurmctld, and all nodes must be idle. */
-export async function wireUp(
+export async function testTopology(
   lab: Lab,
   { controller, nodes }: { readonly controller: Machine; readonly nodes: number },
 ): Promise<void> {

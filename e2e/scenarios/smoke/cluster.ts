@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { LAB, must } from "../../support/cluster-os.ts";
 import { hostState, type HostState } from "../../support/host-state.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
-import { bootAnew, SLOW_NODES } from "../../support/scenario.ts";
+import { bootFreshLab, SLOW_NODES } from "../../support/scenario.ts";
 
 export const NODES = 4;
 
@@ -22,7 +22,7 @@ export class SmokeCluster {
     await must(["down"]);
     this.#hostBefore = await hostState();
     const options = ["--failed-server-grace", "20s", "--features", "all", "--mpi"];
-    this.upOutput = await bootAnew(NODES, ...options, ...SLOW_NODES);
+    this.upOutput = await bootFreshLab(NODES, ...options, ...SLOW_NODES);
     this.nodes = await labNodes(this.lab);
   }
 

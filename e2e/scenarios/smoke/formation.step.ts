@@ -1,18 +1,18 @@
 import { expect } from "chai";
-import { findParts } from "../../support/machines.ts";
+import { machinesByRole } from "../../support/machines.ts";
 import { allReady, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
-import { answerOf, timed } from "../../support/scenario.ts";
+import { waitForValue, timed } from "../../support/scenario.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
 export function formation(cluster: SmokeCluster): void {
   it("forms a cluster of three servers and a worker", async () => {
     await timed("all Ready", () => allReady(NODES));
-    const { servers } = await findParts(cluster.lab);
+    const { servers } = await machinesByRole(cluster.lab);
     const names = await Promise.all(servers.map(({ number }) => nodeNameOf(number)));
     expect(names).to.have.length(3);
     const { number } = servers[0] ?? expect.fail("no server");
     await timed("three voters", async () => (await etcdVoters(number)).length === 3);
-    expect(await answerOf("the voters", () => etcdVoters(number))).to.have.members(names);
+    expect(await waitForValue("the voters", () => etcdVoters(number))).to.have.members(names);
   });
 
   it("runs an MPI job with one rank on each node", () => {

@@ -1,8 +1,8 @@
 import { expect } from "chai";
 import { namesOf } from "../../support/cluster-os.ts";
 import { allReady, etcdVoters } from "../../support/nodes.ts";
-import { answerOf, timed } from "../../support/scenario.ts";
-import { statusOf } from "../../support/well.ts";
+import { waitForValue, timed } from "../../support/scenario.ts";
+import { statusOf } from "../../support/health.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
 export function nodeReturn(cluster: SmokeCluster): void {
@@ -16,11 +16,11 @@ export function nodeReturn(cluster: SmokeCluster): void {
     });
     await timed("its Node is back", async () => (await namesOf("nodes")).includes(name));
     await timed("all Ready", () => allReady(NODES));
-    const [own, other] = await answerOf("both statuses", () =>
+    const [own, other] = await waitForValue("both statuses", () =>
       Promise.all([statusOf(machine), statusOf(cluster.survivor)]),
     );
     expect(own.clusterId).to.equal(other.clusterId);
-    expect(await answerOf("the voters", () => etcdVoters(cluster.survivor.number)))
+    expect(await waitForValue("the voters", () => etcdVoters(cluster.survivor.number)))
       .to.have.length(3)
       .and.not.include(name);
   });

@@ -1,9 +1,9 @@
 import { expect } from "chai";
 import { patch } from "../../support/cluster-os.ts";
-import { findParts, type LabNode } from "../../support/machines.ts";
+import { machinesByRole, type LabNode } from "../../support/machines.ts";
 import { etcdVoters, nodeNameOf } from "../../support/nodes.ts";
-import { writes } from "../../support/own-api.ts";
-import { answerOf, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { acceptsWrite } from "../../support/local-kubectl.ts";
+import { waitForValue, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isFailoverReady, isReplicated, isStartSaved } from "../../support/slurm-state.ts";
 import {
   findSlurmctld,
@@ -25,7 +25,7 @@ export function powerCut(cluster: SmokeCluster): void {
   let running = "";
 
   before("the server with SLURM's controller loses power", async () => {
-    worker = cluster.node(await nodeNameOf((await findParts(cluster.lab)).worker.number));
+    worker = cluster.node(await nodeNameOf((await machinesByRole(cluster.lab)).worker.number));
     cluster.lost = await controllerOnServer(cluster, worker);
     held = await submitOnce(worker.machine, "--hold", `--nodelist=${worker.name}`, "--wrap=true");
     running = await submitOnce(worker.machine, `--nodelist=${worker.name}`, "--wrap=sleep 900");
@@ -51,13 +51,13 @@ export function powerCut(cluster: SmokeCluster): void {
     withController(() => onMachine(server().number, ...command));
 
   it("the API keeps accepting writes", async () => {
-    await timed("a write", () => writes(server()));
+    await timed("a write", () => acceptsWrite(server()));
   });
 
   it("SLURM fails over and keeps its jobs", async () => {
     const isRunning = async () => (await jobState(server(), running)) === "RUNNING";
     await timed("the running job", isRunning, FAILOVER_MS);
-    expect(await answerOf("the held job", () => jobState(server(), held))).to.equal("PENDING");
+    expect(await waitForValue("the held job", () => jobState(server(), held))).to.equal("PENDING");
     await timed("another controller", async () => {
       const node = await activeController();
       return node !== undefined && node !== cluster.lost.name;
@@ -69,7 +69,7 @@ export function powerCut(cluster: SmokeCluster): void {
       const voters = await etcdVoters(server().number);
       return voters.length === 3 && voters.includes(worker.name) && !voters.includes(cluster.lost.name);
     });
-    await timed("a write on the new server", () => writes(worker.machine));
+    await timed("a write on the new server", () => acceptsWrite(worker.machine));
   });
 
   it("the running job was never restarted, and the held job runs", async () => {
@@ -92,7 +92,7 @@ export function powerCut(cluster: SmokeCluster): void {
 
 /** The server that runs SLURM's controller. If the worker runs it, it is moved first, so that one power cut hits etcd and SLURM. */
 async function controllerOnServer(cluster: SmokeCluster, worker: LabNode): Promise<LabNode> {
-  if ((await answerOf("a controller", activeController)) === worker.name) {
+  if ((await waitForValue("a controller", activeController)) === worker.name) {
     const { replicas = [] } = (await slurmCluster()).status ?? {};
     const { name, machine } = cluster.node(replicas.find(({ node }) => node !== worker.name)?.node);
     await patch("slurmcluster", "default", { spec: { controller: { preference: [name] } } });
@@ -104,7 +104,7 @@ async function controllerOnServer(cluster: SmokeCluster, worker: LabNode): Promi
     await patch("slurmcluster", "default", { spec: { controller: { preference: [] } } });
   }
   await timed("SLURM is ready for a failover", isFailoverReady);
-  const name = await answerOf("a controller", activeController);
+  const name = await waitForValue("a controller", activeController);
   return name === worker.name ? controllerOnServer(cluster, worker) : cluster.node(name);
 }
 

@@ -6,11 +6,11 @@ import { kubectlJson } from "../../support/cluster-os.ts";
 import { readySince } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
 import { repeatAfterOutage } from "../../support/outages.ts";
-import { answerOf, timed } from "../../support/scenario.ts";
+import { waitForValue, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 import { slurmCluster, slurmctld } from "../../support/slurm.ts";
-import { changesSince, tracesOf } from "../../support/traces.ts";
-import { statusOf } from "../../support/well.ts";
+import { changesSince, fingerprintsOf } from "../../support/fingerprints.ts";
+import { statusOf } from "../../support/health.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
 /** The units that bootstrap and node-agent manage. */
@@ -29,7 +29,7 @@ export function restart(cluster: SmokeCluster): void {
 async function expectHarmlessRestart(cluster: SmokeCluster): Promise<void> {
   await timed("SLURM is ready for a failover", isFailoverReady);
   await timed("all Ready", () => allReady(NODES));
-  const { machine, name, before } = await answerOf("a running slurmctld", async () => {
+  const { machine, name, before } = await waitForValue("a running slurmctld", async () => {
     const node = cluster.node((await slurmCluster()).status?.activeController?.node);
     return { ...node, before: await observe(node.machine) };
   });
@@ -53,7 +53,7 @@ async function expectHarmlessRestart(cluster: SmokeCluster): Promise<void> {
 }
 
 async function observe(machine: Machine) {
-  const { units, links } = await tracesOf(machine);
+  const { units, links } = await fingerprintsOf(machine);
   return {
     units: Object.fromEntries(Object.entries(units).filter(([unit]) => MANAGED.test(unit))),
     links,

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { must, namesOf } from "../../support/cluster-os.ts";
 import { allReady } from "../../support/nodes.ts";
-import { expectNewMungeKey, expectNewRingKey, isMember, isPeer } from "../../support/revocation.ts";
+import { expectNewMungeKey, expectNewGossipKey, isMember, isPeer } from "../../support/revocation.ts";
 import { eventually, timed } from "../../support/scenario.ts";
 import { NODES, type SmokeCluster } from "./cluster.ts";
 
@@ -21,7 +21,7 @@ export function revocation(cluster: SmokeCluster): void {
   });
 
   it("the keys that it knew are replaced", async () => {
-    await expectNewRingKey(cluster.lost.name);
+    await expectNewGossipKey(cluster.lost.name);
     await expectNewMungeKey(cluster.survivors, cluster.lost.machine);
   });
 }

@@ -3,7 +3,7 @@
  * before the power cut unless it is about the loss of a node. Steps wait for conditions and never sleep.
  */
 import { tolerateOutages } from "../../support/outages.ts";
-import { endLab, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
+import { tearDownLab, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
 import { SmokeCluster } from "./cluster.ts";
 import { environment, environmentBuild } from "./environment.step.ts";
 import { formation } from "./formation.step.ts";
@@ -54,7 +54,7 @@ describe("smoke: the life of a four-node cluster", function () {
 
   after(() => waitAtLeast(0));
   after(() => tolerateOutages(0));
-  after(endLab);
+  after(tearDownLab);
 
   for (const [name, step] of Object.entries(STEPS)) describe(name, () => step(cluster));
 });

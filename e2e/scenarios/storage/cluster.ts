@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { LAB, patch } from "../../support/cluster-os.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { clusterNodes, isReady, meshAddressOf } from "../../support/nodes.ts";
-import { bootAnew, eventually, MINUTE_MS, SLOW_NODES } from "../../support/scenario.ts";
+import { bootFreshLab, eventually, MINUTE_MS, SLOW_NODES } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 import { hasSharedHome, isRedundant, storageReport, storageStatus } from "../../support/storage.ts";
 
@@ -19,7 +19,7 @@ export class StorageCluster {
     const [first] = await this.#running();
     const isUsable = first !== undefined && (await storageReport(first).then(Boolean, () => false));
     if (isUsable && process.env["CLUSTER_OS_KEEP_LAB"] !== undefined) return this.lab.heal();
-    await bootAnew(3, "--features", "storage", "--failed-server-grace", "20s", ...SLOW_NODES);
+    await bootFreshLab(3, "--features", "storage", "--failed-server-grace", "20s", ...SLOW_NODES);
   }
 
   /** Waits until all running nodes are Ready, store data, have /home and are idle, and every file has three replicas. */

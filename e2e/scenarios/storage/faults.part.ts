@@ -4,7 +4,7 @@ import { namesOf } from "../../support/cluster-os.ts";
 import { signalProgram, thaw } from "../../support/programs.ts";
 import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { SlurmUse } from "../../support/slurm-use.ts";
-import { askCeph, metadataNode, storageStatus } from "../../support/storage.ts";
+import { queryCeph, metadataNode, storageStatus } from "../../support/storage.ts";
 import { addUser, laptopKey, runAs, ssh, uniqueName } from "../../support/users.ts";
 import type { StorageCluster } from "./cluster.ts";
 import { expectFile, writeFile } from "./files.ts";
@@ -55,7 +55,7 @@ export function faults(cluster: StorageCluster): void {
   it("a partitioned node returns after its eviction and mounts again", async () => {
     const [metadata, isolated, other] = cluster.three(await metadataNode(cluster.nodes));
     const hasSession = async (): Promise<boolean> =>
-      JSON.stringify(await askCeph([metadata, other], "tell", "mds.home:0", "session", "ls")).includes(
+      JSON.stringify(await queryCeph([metadata, other], "tell", "mds.home:0", "session", "ls")).includes(
         isolated.name,
       );
     expect(await hasSession(), "a session before").to.equal(true);
@@ -77,7 +77,7 @@ export function faults(cluster: StorageCluster): void {
     await machine.run(["sh", "-c", "umask 077; mkdir -p /root/.ssh; cat >/root/.ssh/authorized_keys"], {
       stdin: Buffer.from(key),
     });
-    const use = await SlurmUse.begin(lab);
+    const use = await SlurmUse.start(lab);
     const stream = new WriteStream(machine);
     await stream.start();
     const freeze = async (one: typeof machine) => [
@@ -87,12 +87,12 @@ export function faults(cluster: StorageCluster): void {
     const frozen = await Promise.all(cluster.machines.map(freeze));
     try {
       const before = await stream.count();
-      await use.goOn(STALL_MS);
+      await use.submitFor(STALL_MS);
       expect(await ssh(lab, "root", machine, "id -u")).to.equal("0\n");
       expect(await stream.count(), "writes during the stall").to.be.at.most(before + 1);
       expect(await machine.run(["sinfo", "--noheader", "--states=drain", "--format=%N"])).to.match(/^\s*$/);
       expect(await labelled()).to.include.members(cluster.nodes.map(({ name }) => name));
-      await use.expectUnmoved();
+      await use.expectSameController();
       await machine.run(["systemctl", "restart", "kubelet", "chrony"]);
       await eventually("the kubelet restarts", () =>
         machine.run(["curl", "--fail", "--max-time", "5", "http://127.0.0.1:10248/healthz"]),

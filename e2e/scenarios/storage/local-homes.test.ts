@@ -5,7 +5,7 @@ import { expect } from "chai";
 import { clusterOs, LAB } from "../../support/cluster-os.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
 import { installPackages } from "../../support/packages.ts";
-import { bootAnew, endLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { jobState, submit, waitForIdle } from "../../support/slurm.ts";
 import { hasSharedHome, isRedundant, storageReport, storageStatus } from "../../support/storage.ts";
 import { addUser, laptopKey, ssh } from "../../support/users.ts";
@@ -35,12 +35,12 @@ describe("local homes become one shared /home", function () {
 
   before("three nodes boot without storage", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootAnew(3, "--features", "none");
+    await bootFreshLab(3, "--features", "none");
     nodes = await labNodes(lab);
     await waitForIdle(await lab.machines());
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("each node has its own homes, and one has an unmanaged account", async () => {
     await addUser(lab, USER, await lab.machines());

@@ -4,7 +4,7 @@ import { clusterOs, must, patch } from "../../support/cluster-os.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { signalProgram, thaw } from "../../support/programs.ts";
 import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
-import { askCeph, metadataNode, storageReport, storageStatus } from "../../support/storage.ts";
+import { queryCeph, metadataNode, storageReport, storageStatus } from "../../support/storage.ts";
 import type { StorageCluster } from "./cluster.ts";
 import { expectFile, writeFile } from "./files.ts";
 import { WriteStream } from "./write-stream.ts";
@@ -21,7 +21,7 @@ export function membership(cluster: StorageCluster): void {
     try {
       // Until Ceph has noticed, it correctly reports that the other node may stop.
       await timed("an OSD is down", async () => {
-        const { osds } = await askCeph<{ osds: { up: number }[] }>(cluster.nodes, "osd", "dump");
+        const { osds } = await queryCeph<{ osds: { up: number }[] }>(cluster.nodes, "osd", "dump");
         return osds.some(({ up }) => up === 0);
       });
       await timed("it must not stop", async () => {
@@ -54,9 +54,9 @@ export function membership(cluster: StorageCluster): void {
     try {
       await dead.machine.kill();
       const isReplaced = async (): Promise<void> => {
-        const { osds } = await askCeph<{ osds: { uuid: string }[] }>(survivors, "osd", "dump");
+        const { osds } = await queryCeph<{ osds: { uuid: string }[] }>(survivors, "osd", "dump");
         expect(osds.map((osd) => osd.uuid)).not.to.include(uuid);
-        const { mons, quorum } = await askCeph<{ mons: { name: string }[]; quorum: number[] }>(
+        const { mons, quorum } = await queryCeph<{ mons: { name: string }[]; quorum: number[] }>(
           survivors,
           "mon",
           "dump",
@@ -78,7 +78,7 @@ export function membership(cluster: StorageCluster): void {
     const others = cluster.nodes.filter((node) => node !== revoked);
     const id = (await storageReport(revoked.machine)).osd?.id ?? expect.fail("it has no OSD");
     const keysOf = async ({ name }: LabNode): Promise<readonly string[]> => {
-      const { auth_dump: keys } = await askCeph<{ auth_dump: { entity: string }[] }>(others, "auth", "ls");
+      const { auth_dump: keys } = await queryCeph<{ auth_dump: { entity: string }[] }>(others, "auth", "ls");
       return keys.map(({ entity }) => entity).filter((one) => one.includes(name) || one === `osd.${id}`);
     };
     expect(await keysOf(revoked)).to.include.members([`client.node.${revoked.name}`, `osd.${id}`]);

@@ -3,7 +3,7 @@
  *
  *     CLUSTER_OS_KEEP_LAB=1 node --conditions=@cluster-os/source run.ts storage/storage --grep quota
  */
-import { endLab, MINUTE_MS } from "../../support/scenario.ts";
+import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
 import { StorageCluster } from "./cluster.ts";
 import { faults } from "./faults.part.ts";
 import { homes } from "./homes.part.ts";
@@ -17,7 +17,7 @@ describe("shared storage", function () {
 
   before("three nodes boot", () => cluster.boot());
   beforeEach("the cluster is healthy", () => cluster.becomeHealthy());
-  after(endLab);
+  after(tearDownLab);
 
   for (const [name, part] of Object.entries({ homes, volumes, jobs, faults, membership }))
     describe(name, () => part(cluster));

@@ -6,10 +6,16 @@ import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
 import { clusterOs, kubectlJson, LAB, must } from "../../support/cluster-os.ts";
-import { buildNext, give, kubeletVersions, NEXT, upgradeStatus } from "../../support/kubernetes-upgrade.ts";
-import { findParts, type Parts } from "../../support/machines.ts";
+import {
+  buildNext,
+  copyToMachine,
+  kubeletVersions,
+  NEXT,
+  upgradeStatus,
+} from "../../support/kubernetes-upgrade.ts";
+import { machinesByRole, type MachinesByRole } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const EXAMPLE = join(ROOT, "docs/examples/greeter.yaml");
@@ -30,7 +36,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
   this.timeout(30 * MINUTE_MS);
 
   const lab = new Lab({ name: LAB });
-  let machines: Parts;
+  let machines: MachinesByRole;
   let file = "";
   /** The version after the upgrade, for example "v1.35.4". */
   let version = "";
@@ -42,18 +48,18 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
   before("four machines boot, and the package of the next version is built", async function () {
     this.timeout(40 * MINUTE_MS);
     ({ file, version } = await buildNext());
-    await bootAnew(4);
-    machines = await findParts(lab);
+    await bootFreshLab(4);
+    machines = await machinesByRole(lab);
     expect(await configuration()).to.include("ControlPlaneKubeletLocalMode");
     await applyExample();
     await timed("pods run", async () => (await pod("greeter")).status.phase === "Running");
     earlier = [await pod("greeter")];
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("shows the plan, and changes nothing", async () => {
-    for (const machine of machines.servers.slice(0, 1)) await give(machine, file);
+    for (const machine of machines.servers.slice(0, 1)) await copyToMachine(machine, file);
     const { stdout, exitCode } = await server().exec([
       "cluster-os",
       "upgrade",
@@ -187,7 +193,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
   it("rejects a downgrade", async () => {
     const older = (await execa(process.execPath, [join(ROOT, "tools/deb/build.ts"), "cluster-os-kubernetes"]))
       .stdout;
-    await give(server(), older.trim());
+    await copyToMachine(server(), older.trim());
     const { exitCode, stderr } = await server().exec([
       "cluster-os",
       "upgrade",

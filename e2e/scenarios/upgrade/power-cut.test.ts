@@ -4,14 +4,14 @@ import { expect } from "chai";
 import { LAB, must } from "../../support/cluster-os.ts";
 import {
   buildNext,
-  give,
+  copyToMachine,
   kubeletVersions,
   NEXT,
   upgradeStatus,
   type KubernetesPackage,
 } from "../../support/kubernetes-upgrade.ts";
 import { allReady, clusterNodes } from "../../support/nodes.ts";
-import { bootAnew, endLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 
 describe(`a server that loses power during an upgrade of Kubernetes to ${NEXT}`, function () {
   this.timeout(30 * MINUTE_MS);
@@ -24,15 +24,15 @@ describe(`a server that loses power during an upgrade of Kubernetes to ${NEXT}`,
   before("three machines boot, and the package of the next version is built", async function () {
     this.timeout(40 * MINUTE_MS);
     target = await buildNext();
-    await bootAnew(3);
+    await bootFreshLab(3);
     machines = await lab.machines();
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("is cut off while kubeadm upgrades its control plane", async () => {
     const [first] = machines;
-    const path = first && (await give(first, target.file));
+    const path = first && (await copyToMachine(first, target.file));
     // The command prints progress until the upgrade is done or its own node loses power. The request is stored in the API.
     void first?.exec(["cluster-os", "upgrade", "kubernetes", path ?? "", "--yes"]).catch(() => undefined);
     await timed(

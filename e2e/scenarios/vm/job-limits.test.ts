@@ -13,7 +13,7 @@ import {
   sbatch,
   waitForState,
 } from "../../support/job-limits.ts";
-import { endLab, MINUTE_MS } from "../../support/scenario.ts";
+import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 
 const NODE: SlurmNode = {
@@ -71,7 +71,7 @@ if (process.env["CLUSTER_OS_VM_PART"] !== "machines")
       await startSlurm();
     });
 
-    after(endLab);
+    after(tearDownLab);
 
     itLimitsMemory(node, node);
     itLeavesNoProcesses(node);

@@ -11,13 +11,13 @@ import {
   nameOf,
   on,
   runContract,
-  SELDOM_MS,
+  SLOW_POLL_MS,
   statusOf,
   succeedsOn,
 } from "../../support/emulated.ts";
 import { hostState, type HostState } from "../../support/host-state.ts";
 import { clusterNodes, isReady } from "../../support/nodes.ts";
-import { endLab, MINUTE_MS } from "../../support/scenario.ts";
+import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
 
 /** The number of machines. It takes three to distinguish the failure of one node from the failure of all. */
 const NODES = Number(process.env["CLUSTER_OS_VM_NODES"] ?? 3);
@@ -61,7 +61,7 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
     await must(["kill", `m${NODES}`]);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("boot, and accept SSH", async () => {
     await eventually(
@@ -163,7 +163,7 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
         "the greedy pod is killed",
         async () => (await greedy()) !== undefined,
         5 * MINUTE_MS,
-        SELDOM_MS,
+        SLOW_POLL_MS,
       );
       // The runtime may see the exit before the OOM event, so its termination reason is unreliable.
       expect((await greedy())?.exitCode).to.equal(128 + 9);
@@ -173,7 +173,7 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
         "modest runs",
         async () => (await podOf("modest")).status.phase === "Running",
         5 * MINUTE_MS,
-        SELDOM_MS,
+        SLOW_POLL_MS,
       );
       const { metadata, spec } = await podOf("modest");
       const machine = await machineOf(spec.nodeName ?? "");
@@ -186,7 +186,7 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
     it("let a pod reach a Service on another node by name", async () => {
       await apply(join(import.meta.dirname, "../../../docs/examples/greeter.yaml"));
       const isDone = async (): Promise<boolean> => (await podOf("asker")).status.phase === "Succeeded";
-      await eventually("the asker's answer", isDone, 8 * MINUTE_MS, SELDOM_MS);
+      await eventually("the asker's answer", isDone, 8 * MINUTE_MS, SLOW_POLL_MS);
       const [greeter, asker] = [await podOf("greeter"), await podOf("asker")];
       // The greeter sees the asker's own address: traffic between pods is not masqueraded.
       expect(await must(["kubectl", "logs", "asker"])).to.include(asker.status.podIP);
@@ -309,7 +309,7 @@ async function allReady(machines: readonly number[], timeoutMs: number): Promise
     const nodes = await clusterNodes().catch(() => []);
     return names.every((name) => nodes.some((node) => node.metadata.name === name && isReady(node)));
   };
-  await eventually("all Ready", areReady, timeoutMs, SELDOM_MS);
+  await eventually("all Ready", areReady, timeoutMs, SLOW_POLL_MS);
 }
 
 /** Whether the condition holds on each machine. A machine that does not respond yet counts as false. */

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { must, patch } from "../../support/cluster-os.ts";
 import { eventually, on, succeedsOn } from "../../support/emulated.ts";
-import { endLab, MINUTE_MS } from "../../support/scenario.ts";
+import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
 import { nodeStates, slurmCluster } from "../../support/slurm.ts";
 
 const GIB = 2 ** 30;
@@ -38,7 +38,7 @@ function describeSlurmLimits(this: Mocha.Suite): void {
     await must(["up", "--driver", "qemu", "--nodes", "1", "--max-servers", "1", "--no-wait"]);
   });
 
-  after(endLab);
+  after(tearDownLab);
 
   it("runs jobs as a single-node cluster", async () => {
     const isIdle = async (): Promise<boolean> => (await nodeStates(1))?.["idle"] === 1;

@@ -1,7 +1,7 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { LAB, must } from "../cluster-os.ts";
-import { joinTokens, secretsOf, seek, toldIn, type Secret } from "./secrets.ts";
+import { joinTokens, secretsOf, searchForSecrets, secretsIn, type Secret } from "./secrets.ts";
 
 const NO_SECRET = "its name, which is not a secret";
 
@@ -23,8 +23,8 @@ export async function expectNoSecretExposed(machine: Machine, others: readonly S
   const name = Buffer.from((await machine.run(["hostname"])).trim());
   const secrets = [...(await secretsOf(machine)), ...(await joinTokens()), ...others];
   const events = await must(["kubectl", "get", "events", "--all-namespaces", "--output=json"]);
-  expect(toldIn(events, secrets), "in an event").to.deep.equal([]);
-  const { found, looked } = await seek(machine, [...secrets, { name: NO_SECRET, bytes: name }]);
+  expect(secretsIn(events, secrets), "in an event").to.deep.equal([]);
+  const { found, looked } = await searchForSecrets(machine, [...secrets, { name: NO_SECRET, bytes: name }]);
   console.log(
     `        (${secrets.length} secrets, ${looked.files} files, ${looked.journalBytes} bytes of the journal)`,
   );

@@ -88,7 +88,7 @@ function keyIn(text: string): Uint8Array {
 }
 
 /** Searches a machine for the secrets in raw, hex and base64 encoding. Returns the matches and how much was searched. */
-export async function seek(
+export async function searchForSecrets(
   machine: Machine,
   secrets: readonly Secret[],
 ): Promise<z.infer<typeof SearchResult>> {
@@ -103,7 +103,7 @@ export async function seek(
 }
 
 /** Returns the names of the secrets that the text contains in any encoding. */
-export function toldIn(text: string, secrets: readonly Secret[]): readonly string[] {
+export function secretsIn(text: string, secrets: readonly Secret[]): readonly string[] {
   const bytes = Buffer.from(text);
   return secrets
     .filter((secret) => encodings(secret.bytes).some((one) => bytes.includes(one)))

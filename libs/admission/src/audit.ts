@@ -118,7 +118,7 @@ export function auditSubject(event: AuditEvent): string {
 }
 
 /** The result of verifying the log. */
-export type AuditVerdict =
+export type AuditVerification =
   | { readonly isWhole: true; readonly entries: readonly AuditPayload[] }
   /** `brokenAt` is the sequence number of the first invalid or missing entry. */
   | {
@@ -136,10 +136,10 @@ export function verifyAudit(
   genesis: Genesis,
   entries: readonly (Uint8Array | undefined)[],
   head?: Uint8Array,
-): AuditVerdict {
+): AuditVerification {
   const authority = { clusterId: genesis.clusterId, authorityKey: genesis.payload.authorityKey };
   const read: AuditPayload[] = [];
-  const broken = (reason: string): AuditVerdict => ({
+  const broken = (reason: string): AuditVerification => ({
     isWhole: false,
     entries: read,
     brokenAt: read.length + 1,
@@ -163,7 +163,7 @@ export function verifyAudit(
  * Whether a node was ever a control-plane server, and so may have copies of the root keys. If the log is
  * broken, this is true for every node.
  */
-export function mayHaveServed(nodeId: NodeId, genesis: Genesis, log: AuditVerdict): boolean {
+export function mayHaveBeenServer(nodeId: NodeId, genesis: Genesis, log: AuditVerification): boolean {
   if (!log.isWhole || genesis.payload.servers.includes(nodeId)) return true;
   return log.entries.some(
     ({ event }) =>
@@ -177,8 +177,8 @@ function verifyHead(
   authority: Authority,
   entries: readonly (Uint8Array | undefined)[],
   read: readonly AuditPayload[],
-  broken: (reason: string) => AuditVerdict,
-): AuditVerdict {
+  broken: (reason: string) => AuditVerification,
+): AuditVerification {
   const newest = head && open(head, authority);
   if (head && newest !== undefined && typeof newest !== "string") {
     const held = entries[newest.sequence - 1];

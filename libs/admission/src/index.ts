@@ -26,3 +26,4 @@ export * from "./ring-key-record.ts";
 export * from "./records.ts";
 export * from "./roles-record.ts";
 export * from "./roster.ts";
+export * from "./deprecated.ts";

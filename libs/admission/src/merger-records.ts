@@ -22,7 +22,7 @@ export type MergerDecision = z.infer<typeof MergerDecision>;
  * A cluster's status report to another cluster with the same join key. Only a node that reaches etcd issues it. Record
  * names and fields call it "standing".
  */
-export const StandingPayload = z.object({
+export const ClusterReportPayload = z.object({
   clusterId: ClusterId,
   /** Whether the cluster contains anything that a user created. */
   isInUse: z.boolean(),
@@ -32,7 +32,7 @@ export const StandingPayload = z.object({
   /** An administrator must approve each joining node. If absent, any holder of the join key is admitted. */
   needsApproval: z.literal(true).optional(),
 });
-export type StandingPayload = z.infer<typeof StandingPayload>;
+export type ClusterReportPayload = z.infer<typeof ClusterReportPayload>;
 
 /** This cluster has dissolved, and its members join the other one. */
 export const DissolutionPayload = z.object({ clusterId: ClusterId, into: ClusterId });
@@ -40,7 +40,7 @@ export type DissolutionPayload = z.infer<typeof DissolutionPayload>;
 
 /** The embedded genesis record lets any node verify that the cluster itself issued the record. */
 const withGenesis = { genesis: Bytes };
-const ClusterReport = StandingPayload.extend(withGenesis);
+const ClusterReport = ClusterReportPayload.extend(withGenesis);
 const Dissolution = DissolutionPayload.extend(withGenesis);
 const CLUSTER_REPORT: RecordType<z.infer<typeof ClusterReport>> = {
   name: "standing",
@@ -55,16 +55,16 @@ const DISSOLUTION: RecordType<z.infer<typeof Dissolution>> = {
 
 type WithoutClusterId<Payload> = Omit<Payload, "clusterId">;
 
-export function signStanding(
+export function signClusterReport(
   { bytes, clusterId }: Genesis,
-  standing: WithoutClusterId<StandingPayload>,
+  standing: WithoutClusterId<ClusterReportPayload>,
   authority: SigningKey,
 ): Uint8Array {
   return signRecord(CLUSTER_REPORT, { ...standing, clusterId, genesis: bytes }, authority);
 }
 
 /** Throws a RecordError, or an AdmissionError if the named cluster did not issue the record. */
-export function openStanding(bytes: Uint8Array): StandingPayload {
+export function openClusterReport(bytes: Uint8Array): ClusterReportPayload {
   return openSelfCertified(CLUSTER_REPORT, bytes);
 }
 

@@ -5,7 +5,7 @@ import {
   auditHash,
   auditSubject,
   describeAuditEvent,
-  mayHaveServed,
+  mayHaveBeenServer,
   openAuditEntry,
   signAuditEntry,
   verifyAudit,
@@ -75,10 +75,10 @@ describe("the audit log", () => {
 
   it("counts a founding server in an empty log, and every node in a log with a gap", () => {
     const empty = verifyAudit(genesis, []);
-    expect(mayHaveServed(alice.identity.nodeId, genesis, empty)).to.equal(true);
-    expect(mayHaveServed(carol.identity.nodeId, genesis, empty)).to.equal(false);
+    expect(mayHaveBeenServer(alice.identity.nodeId, genesis, empty)).to.equal(true);
+    expect(mayHaveBeenServer(carol.identity.nodeId, genesis, empty)).to.equal(false);
     const withGap = verifyAudit(genesis, [log[0], log[1], undefined, log[3]]);
-    expect(mayHaveServed(carol.identity.nodeId, genesis, withGap)).to.equal(true);
+    expect(mayHaveBeenServer(carol.identity.nodeId, genesis, withGap)).to.equal(true);
   });
 
   const other = logOf([...events.slice(0, 2), { kind: "ring-key", id: 9 }, ...events.slice(3)]);

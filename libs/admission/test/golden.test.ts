@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { seededRng, toHex } from "@cluster-os/std";
 import {
   auditHash,
-  handRingKeys,
+  sealRingKeys,
   ringKeyCheck,
   signAuditEntry,
   signAdmission,
@@ -14,7 +14,7 @@ import {
   signRevocation,
   signRingKey,
   signRoles,
-  signStanding,
+  signClusterReport,
 } from "../src/index.ts";
 import { alice, authority, carol, genesisOf } from "./support.ts";
 
@@ -83,7 +83,7 @@ const records: Readonly<Record<string, Uint8Array>> = {
     },
     authority,
   ),
-  standing: signStanding(
+  standing: signClusterReport(
     genesis,
     {
       isInUse: false,
@@ -94,7 +94,7 @@ const records: Readonly<Record<string, Uint8Array>> = {
     authority,
   ),
   dissolution: signDissolution(genesis, { into: "c".repeat(32) }, authority),
-  "ring-handing": handRingKeys(
+  "ring-handing": sealRingKeys(
     carol.sealing.publicKey,
     { clusterId, keys: [{ id: 300, key: new Uint8Array(32).fill(9) }], records: [], revocations: [] },
     seededRng(40),

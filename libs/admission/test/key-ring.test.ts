@@ -4,7 +4,7 @@ import { generateSigningKey } from "@cluster-os/identity";
 import { seededRng, shuffled } from "@cluster-os/std";
 import {
   AdmissionError,
-  handRingKeys,
+  sealRingKeys,
   KeyRing,
   nextRingKeyId,
   openRingKey,
@@ -111,7 +111,7 @@ describe("key ring", () => {
 describe("gossip key transfer", () => {
   it("decrypts only for one node of one cluster", () => {
     const handing = { clusterId, keys: [key(4)], records: [], revocations: [] };
-    const box = handRingKeys(carol.sealing.publicKey, handing, seededRng(1));
+    const box = sealRingKeys(carol.sealing.publicKey, handing, seededRng(1));
     expect(receiveRingKeys(carol.sealing, box, clusterId)).to.deep.equal(handing);
     expect(() => receiveRingKeys(bob.sealing, box, clusterId)).to.throw("does not open");
     expect(() => receiveRingKeys(carol.sealing, box, "0".repeat(32))).to.throw(

@@ -2,26 +2,26 @@ import { z } from "zod";
 import { ClusterStatus, MemberList } from "./cli-output.ts";
 import { FirewallReport } from "./firewall.ts";
 import {
-  AgentCertificateAnswer,
+  AgentCertificateResponse,
   AgentCertificateRequest,
   ApproveRequest,
-  AuditAnswer,
+  AuditResponse,
   JoinKeyList,
-  LeaveAnswer,
+  LeaveResponse,
   LeaveRequest,
   PendingNodeEntry,
   PendingNodeList,
-  RecoverAnswer,
+  RecoverResponse,
   RecoverRequest,
-  RevokeAnswer,
+  RevokeResponse,
   RevokeRequest,
   UpgradeReport,
   UpgradeRequest,
-} from "./local-acts.ts";
+} from "./local-operations.ts";
 import { RELEASE_ROUTES } from "./release-upgrade.ts";
 import { NodeStatus } from "./node-status.ts";
 import { RingKeyReport } from "./ring-keys.ts";
-import { SupportReportAnswer, SupportReportRequest } from "./support.ts";
+import { SupportReportResponse, SupportReportRequest } from "./support.ts";
 
 /** The socket of bootstrap's read-only endpoints. Root and the group {@link LOCAL_API_GROUP} may open it. */
 export const LOCAL_API_SOCKET = "/run/cluster-os/bootstrap.sock";
@@ -108,7 +108,7 @@ export const LOCAL_API = {
     access: "root",
     description: "Issues a client certificate for this node's node-agent. A server has the cluster sign it.",
     request: AgentCertificateRequest,
-    answer: AgentCertificateAnswer,
+    answer: AgentCertificateResponse,
   },
   leave: {
     method: "POST",
@@ -119,7 +119,7 @@ export const LOCAL_API = {
       "workloads, notifies the other members and stays out until it gets a request to join. Returns 409 if no node can " +
       "replace a server, unless `anyway` is true. Canceling the request cancels the departure.",
     request: LeaveRequest,
-    answer: LeaveAnswer,
+    answer: LeaveResponse,
   },
   recover: {
     method: "POST",
@@ -130,7 +130,7 @@ export const LOCAL_API = {
       "snapshot. The other servers become workers when they return. Writes that this node never received are lost. " +
       "Without confirmation, this is a dry run.",
     request: RecoverRequest,
-    answer: RecoverAnswer,
+    answer: RecoverResponse,
   },
   upgrade: {
     method: "GET",
@@ -159,7 +159,7 @@ export const LOCAL_API = {
     description:
       "Permanently removes a node from the cluster. Requires a ready server; other nodes return 409 and name the servers.",
     request: RevokeRequest,
-    answer: RevokeAnswer,
+    answer: RevokeResponse,
   },
   pending: {
     method: "GET",
@@ -196,7 +196,7 @@ export const LOCAL_API = {
     path: "/v1/audit",
     access: "group",
     description: "The signed audit log. Requires a ready server, like `revoke`.",
-    answer: AuditAnswer,
+    answer: AuditResponse,
   },
   supportReport: {
     method: "POST",
@@ -204,14 +204,14 @@ export const LOCAL_API = {
     access: "root",
     description: "Another node's part of a support bundle. Requires a server.",
     request: SupportReportRequest,
-    answer: SupportReportAnswer,
+    answer: SupportReportResponse,
   },
 } as const satisfies Readonly<Record<string, LocalApiEndpoint>>;
 
 export type LocalApiName = keyof typeof LOCAL_API;
 
 /** The HTTP status and response body for a rejected request. */
-export interface LocalApiRefusal {
+export interface LocalApiRejection {
   readonly status: 403 | 404 | 405;
   readonly problem: LocalApiProblem;
 }
@@ -224,12 +224,12 @@ export function findEndpoint(
   method: string,
   path: string,
   access: LocalApiAccess,
-): LocalApiName | LocalApiRefusal {
+): LocalApiName | LocalApiRejection {
   const entries = Object.entries(LOCAL_API) as [LocalApiName, LocalApiEndpoint][];
   const endpoints = entries
     .filter(([, endpoint]) => isAllowed(endpoint, access))
     .map(([, endpoint]) => `${endpoint.method} ${endpoint.path}`);
-  const reject = (status: LocalApiRefusal["status"], error: string): LocalApiRefusal => ({
+  const reject = (status: LocalApiRejection["status"], error: string): LocalApiRejection => ({
     status,
     problem: { error, endpoints },
   });

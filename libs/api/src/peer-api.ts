@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { AgentCertificateRequest } from "./local-acts.ts";
+import { AgentCertificateRequest } from "./local-operations.ts";
 
 /** TCP port of the API between members, on their mesh addresses only. */
 export const PEER_API_PORT = 8687;
@@ -28,8 +28,8 @@ export const StepDownRequest = z.object({
 export type StepDownRequest = z.infer<typeof StepDownRequest>;
 
 /** Whether etcd still lists the node. If so, the node leaves cleanly. Otherwise it archives its state. */
-export const StepDownAnswer = z.object({ isMember: z.boolean() });
-export type StepDownAnswer = z.infer<typeof StepDownAnswer>;
+export const StepDownResponse = z.object({ isMember: z.boolean() });
+export type StepDownResponse = z.infer<typeof StepDownResponse>;
 
 /**
  * Body of topic `snapshot-part`: a server uploads a chunk of an encrypted snapshot. An empty chunk queries
@@ -49,8 +49,8 @@ export const SnapshotPart = z.object({
 export type SnapshotPart = z.infer<typeof SnapshotPart>;
 
 /** The number of bytes received so far, which is the offset of the next chunk. */
-export const SnapshotPartAnswer = z.object({ next: z.int().min(0) });
-export type SnapshotPartAnswer = z.infer<typeof SnapshotPartAnswer>;
+export const SnapshotPartResponse = z.object({ next: z.int().min(0) });
+export type SnapshotPartResponse = z.infer<typeof SnapshotPartResponse>;
 
 /** Body of topic `snapshot-list`: a server requests the list of snapshots that a node stores. */
 export const SnapshotListRequest = z.object({});

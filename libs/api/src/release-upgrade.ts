@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { UpgradeReport } from "./local-acts.ts";
+import { UpgradeReport } from "./local-operations.ts";
 
 export const RELEASE_TIMEOUT_SECONDS = { min: 60, max: 86_400 } as const;
 

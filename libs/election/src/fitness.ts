@@ -23,7 +23,7 @@ export function serverPenalty(limits: ServerLimits): number {
 }
 
 /** Whether the node may be chosen as a server at all. */
-export function canServe(limits: ServerLimits): boolean {
+export function canBeServer(limits: ServerLimits): boolean {
   return Number.isFinite(serverPenalty(limits));
 }
 

@@ -3,3 +3,4 @@ export * from "./autopilot/index.ts";
 export * from "./elect-servers.ts";
 export * from "./fitness.ts";
 export * from "./voter-count.ts";
+export * from "./deprecated.ts";

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { getPriority, hostname } from "node:os";
 import { expect } from "chai";
 import { bootTimeMs } from "../src/index.ts";
-import { Bench, stateOf } from "./bench.ts";
+import { FencerHarness, stateOf } from "./harness.ts";
 
 const LEASE_MS = 1200;
 /** A deadline that no test waits for. */
@@ -11,7 +11,7 @@ const LONG_MS = 50_000;
 const LATE_MS = 1000;
 const isRoot = process.getuid?.() === 0;
 
-const renewLease = async (bench: Bench, leaseMs: number, epoch = 1): Promise<number> => {
+const renewLease = async (bench: FencerHarness, leaseMs: number, epoch = 1): Promise<number> => {
   const deadlineMs = bootTimeMs() + leaseMs;
   const { refused } = await bench.client.extend(epoch, deadlineMs);
   expect(refused).to.equal(undefined);
@@ -22,20 +22,20 @@ describe("fencer", function () {
   this.timeout(60_000);
 
   it("does not start the program before the first lease", async () => {
-    await using bench = await Bench.open();
+    await using bench = await FencerHarness.open();
     expect(await bench.client.status()).to.include({ state: "waiting", pid: 0, epoch: 0, starts: 0 });
   });
 
   it("keeps the same process running while the lease is renewed", async () => {
-    await using bench = await Bench.open();
+    await using bench = await FencerHarness.open();
     await renewLease(bench, LONG_MS);
-    const pid = await bench.acting();
+    const pid = await bench.untilRunning();
     await renewLease(bench, LONG_MS);
     expect(await bench.client.status()).to.include({ state: "running", pid, epoch: 1, starts: 1 });
   });
 
   it("sends SIGTERM shortly before the deadline, so that the program can save its state, and then waits", async () => {
-    await using bench = await Bench.open({ options: ["--grace-ms", "500"] });
+    await using bench = await FencerHarness.open({ options: ["--grace-ms", "500"] });
     await renewLease(bench, LEASE_MS);
     const pid = (await bench.client.status()).pid;
     await bench.untilGone(pid);
@@ -47,7 +47,7 @@ describe("fencer", function () {
   });
 
   it("kills a program that ignores SIGTERM, and starts it again with a new lease", async () => {
-    await using bench = await Bench.open({
+    await using bench = await FencerHarness.open({
       options: ["--grace-ms", "500"],
       program: ["/bin/sh", "-c", "trap '' TERM; sleep 60"],
     });
@@ -58,9 +58,9 @@ describe("fencer", function () {
   });
 
   it("restarts a program that dies", async () => {
-    await using bench = await Bench.open();
+    await using bench = await FencerHarness.open();
     await renewLease(bench, LONG_MS);
-    const pid = await bench.acting();
+    const pid = await bench.untilRunning();
     process.kill(pid, "SIGKILL");
     const next = await bench.until("another process", async () => {
       const status = await bench.client.status();
@@ -71,9 +71,9 @@ describe("fencer", function () {
   });
 
   it("stops the program and exits on SIGTERM", async () => {
-    await using bench = await Bench.open();
+    await using bench = await FencerHarness.open();
     await renewLease(bench, LONG_MS);
-    const pid = await bench.acting();
+    const pid = await bench.untilRunning();
     bench.fencer.kill("SIGTERM");
     await bench.untilGone(pid);
     await bench.until("the fencer's exit", () => bench.fencer.exitCode === 0);
@@ -89,7 +89,7 @@ describe("fencer", function () {
       const directory = await mkdtemp("/tmp/fencer-alias-");
       try {
         const script = `uname -n >${directory}/new; mv ${directory}/new ${directory}/name; exec sleep 60`;
-        await using bench = await Bench.open({ options, program: ["/bin/sh", "-c", script] });
+        await using bench = await FencerHarness.open({ options, program: ["/bin/sh", "-c", script] });
         await renewLease(bench, LONG_MS);
         const seen = await bench.until("a name", () =>
           readFile(`${directory}/name`, "utf8").catch(() => undefined),
@@ -105,9 +105,9 @@ describe("fencer", function () {
 
 describe("fencer: the program's priority", () => {
   it("is the one that the fencer was started with", async () => {
-    await using bench = await Bench.open({ wrapper: ["nice", "-n", "7"] });
+    await using bench = await FencerHarness.open({ wrapper: ["nice", "-n", "7"] });
     await renewLease(bench, LONG_MS);
-    const pid = await bench.acting();
+    const pid = await bench.untilRunning();
     expect(getPriority(pid)).to.equal(7);
   }).timeout(60_000);
 });
@@ -128,7 +128,7 @@ describe("fencer: rejected extensions", function () {
   ];
   for (const { name, epoch, inMs, refused } of cases) {
     it(name, async () => {
-      await using bench = await Bench.open();
+      await using bench = await FencerHarness.open();
       await renewLease(bench, LONG_MS, 2);
       const before = await bench.client.status();
       expect((await bench.client.extend(epoch, bootTimeMs() + inMs)).refused).to.include(refused);
@@ -138,7 +138,7 @@ describe("fencer: rejected extensions", function () {
   }
 
   it("an epoch that was stopped", async () => {
-    await using bench = await Bench.open();
+    await using bench = await FencerHarness.open();
     await renewLease(bench, LONG_MS, 2);
     const { pid } = await bench.client.status();
     await bench.client.stop(2);
@@ -150,7 +150,7 @@ describe("fencer: rejected extensions", function () {
   });
 
   it("a malformed request", async () => {
-    await using bench = await Bench.open();
+    await using bench = await FencerHarness.open();
     expect((await bench.client.extend(1.5, bootTimeMs() + 1000)).refused).to.include("no such request");
     expect(await bench.client.status()).to.include({ state: "waiting" });
   });
@@ -160,15 +160,15 @@ describe("fencer: the program never runs after the deadline, whichever process i
   this.timeout(60_000);
 
   /** Asserts that the last heartbeat, by the program's own timestamps, is at most `LATE_MS` after the deadline. */
-  const expectNothingAfter = async (bench: Bench, pid: number, deadlineMs: number): Promise<void> => {
-    expect(Math.max(...(await bench.times(pid)))).to.be.at.most(deadlineMs + LATE_MS);
+  const expectNothingAfter = async (bench: FencerHarness, pid: number, deadlineMs: number): Promise<void> => {
+    expect(Math.max(...(await bench.heartbeatTimes(pid)))).to.be.at.most(deadlineMs + LATE_MS);
   };
 
   it("the agent is killed", async () => {
-    await using bench = await Bench.open({ options: ["--grace-ms", "0"] });
+    await using bench = await FencerHarness.open({ options: ["--grace-ms", "0"] });
     const agent = bench.agent(LEASE_MS);
     await bench.until("its start", async () => (await bench.client.status()).starts === 1);
-    const pid = await bench.acting();
+    const pid = await bench.untilRunning();
     agent.kill("SIGKILL");
     const { deadlineMs } = await bench.client.status();
     await bench.untilGone(pid);
@@ -176,10 +176,10 @@ describe("fencer: the program never runs after the deadline, whichever process i
   });
 
   it("the agent is frozen for twice the lease, and resumed", async () => {
-    await using bench = await Bench.open({ options: ["--grace-ms", "0"] });
+    await using bench = await FencerHarness.open({ options: ["--grace-ms", "0"] });
     const agent = bench.agent(LEASE_MS);
     await bench.until("its start", async () => (await bench.client.status()).starts === 1);
-    const pid = await bench.acting();
+    const pid = await bench.untilRunning();
     agent.kill("SIGSTOP");
     const { deadlineMs } = await bench.client.status();
     await bench.until("twice the lease", () => bootTimeMs() > deadlineMs + 2 * LEASE_MS);
@@ -191,8 +191,8 @@ describe("fencer: the program never runs after the deadline, whichever process i
   });
 
   it("the fencer is frozen: the kernel kills both it and the program", async () => {
-    await using bench = await Bench.open({ options: ["--grace-ms", "0"] });
-    const { pid, deadlineMs } = await bench.actingFor(LEASE_MS);
+    await using bench = await FencerHarness.open({ options: ["--grace-ms", "0"] });
+    const { pid, deadlineMs } = await bench.renewUntilRunning(LEASE_MS);
     bench.fencer.kill("SIGSTOP");
     await bench.untilGone(pid);
     await bench.until("the fencer's exit", () => bench.fencer.signalCode === "SIGKILL");
@@ -200,29 +200,29 @@ describe("fencer: the program never runs after the deadline, whichever process i
   });
 
   it("both are frozen: the kernel kills them before they can resume", async () => {
-    await using bench = await Bench.open({ options: ["--grace-ms", "0"] });
-    const { pid, deadlineMs } = await bench.actingFor(3 * LEASE_MS);
+    await using bench = await FencerHarness.open({ options: ["--grace-ms", "0"] });
+    const { pid, deadlineMs } = await bench.renewUntilRunning(3 * LEASE_MS);
     bench.fencer.kill("SIGSTOP");
     process.kill(pid, "SIGSTOP");
     await bench.until("the stop", async () => (await stateOf(pid)) !== "S" && (await stateOf(pid)) !== "R");
-    const heartbeats = (await bench.times(pid)).length;
+    const heartbeats = (await bench.heartbeatTimes(pid)).length;
     await bench.untilGone(pid);
     await bench.until("the fencer's exit", () => bench.fencer.signalCode === "SIGKILL");
-    expect((await bench.times(pid)).length).to.equal(heartbeats);
+    expect((await bench.heartbeatTimes(pid)).length).to.equal(heartbeats);
     expect(bootTimeMs()).to.be.at.least(deadlineMs - 20);
   });
 
   it("the fencer is killed", async () => {
-    await using bench = await Bench.open();
+    await using bench = await FencerHarness.open();
     await renewLease(bench, LONG_MS);
-    const pid = await bench.acting();
+    const pid = await bench.untilRunning();
     bench.fencer.kill("SIGKILL");
     await bench.untilGone(pid);
   });
 
   it("the program called exec: it still dies with the fencer", async () => {
     const script = "sleep 0.1; exec sleep 60";
-    await using bench = await Bench.open({ program: ["/bin/sh", "-c", script] });
+    await using bench = await FencerHarness.open({ program: ["/bin/sh", "-c", script] });
     await renewLease(bench, LONG_MS);
     const { pid } = await bench.client.status();
     await bench.until("the other program", async () =>
@@ -236,14 +236,14 @@ describe("fencer: the program never runs after the deadline, whichever process i
     if (!isRoot) return this.skip();
     // A time namespace that simulates a 30 s suspend: CLOCK_BOOTTIME is that far ahead of CLOCK_MONOTONIC.
     const slept = ["unshare", "--time", "--boottime", "30"];
-    await using bench = await Bench.open({
+    await using bench = await FencerHarness.open({
       wrapper: [...slept, "--kill-child", "--"],
       options: ["--grace-ms", "0"],
     });
     const { nowMs } = await bench.client.status();
     expect(nowMs - bootTimeMs()).to.be.within(25_000, 35_000);
     expect((await bench.client.extend(1, nowMs)).refused).to.include("has passed");
-    const { pid } = await bench.actingFor(LEASE_MS);
+    const { pid } = await bench.renewUntilRunning(LEASE_MS);
     await bench.untilGone(pid);
   });
 });

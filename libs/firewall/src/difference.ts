@@ -1,5 +1,5 @@
 import { describeRule } from "./describe.ts";
-import { joinHalves } from "./join-halves.ts";
+import { mergeSiblingNetworks } from "./merge-networks.ts";
 import type { Rule, Ruleset, Value } from "./ruleset.ts";
 
 /** A rule to add or to remove. */
@@ -115,7 +115,7 @@ function normalise(value: unknown): unknown {
     if (name === "set" && Array.isArray(member)) {
       return [
         name,
-        joinHalves(member as Value[])
+        mergeSiblingNetworks(member as Value[])
           .map((entry) => JSON.stringify(normalise(entry)))
           .sort(),
       ];

@@ -5,12 +5,13 @@
  */
 export { countOf, describeRule } from "./describe.ts";
 export { differences, isSameOutline, isSameRuleset, type Difference } from "./difference.ts";
-export { judge, type Judgement, type Verdict } from "./judge.ts";
+export { evaluateRuleset, type FilterDecision, type Verdict } from "./evaluate.ts";
 export { parseTable, renderRemoval, renderReplacement } from "./nft-json.ts";
-export { planFirewall, type FirewallWish } from "./plan-firewall.ts";
+export { planFirewall, type DesiredFirewall } from "./plan-firewall.ts";
 export type { Packet } from "./packet.ts";
-export { planPause, type PauseWish } from "./plan-pause.ts";
-export { planRedirect, type RedirectWish } from "./plan-redirect.ts";
+export { planPause, type DesiredPause } from "./plan-pause.ts";
+export { planRedirect, type DesiredRedirect } from "./plan-redirect.ts";
 export { mergePorts, parsePortRange, type PortRange } from "./ports.ts";
 export { TABLE, type Chain, type Rule, type Ruleset, type Statement, type Table } from "./ruleset.ts";
 export { sshPorts, SSH_PORT, type SshFacts } from "./ssh-ports.ts";
+export * from "./deprecated.ts";

@@ -21,7 +21,7 @@ export interface Packet {
 }
 
 /** Returns whether the packet matches a rule's condition, or undefined if the condition is not supported. */
-export function fits(packet: Packet, op: string, left: unknown, right: unknown): boolean | undefined {
+export function matches(packet: Packet, op: string, left: unknown, right: unknown): boolean | undefined {
   const value = select(packet, left);
   if (value === OTHER_PROTOCOL) return false;
   const isIn = value === undefined ? undefined : contains(right, value);

@@ -2,7 +2,7 @@ import { mergePorts, type PortRange } from "./ports.ts";
 import type { Chain, Rule, Ruleset, Selector, Statement, Value } from "./ruleset.ts";
 
 /** The desired state of a node's firewall. */
-export interface FirewallWish {
+export interface DesiredFirewall {
   /** `observe` counts what `on` would drop, and drops nothing. */
   readonly mode: "on" | "observe";
   readonly gossipPort: number;
@@ -56,11 +56,11 @@ const LOOPBACK = "127.0.0.0/8";
  *
  * The rule comments are stored in the kernel and compared with the live table, so changing one replaces the table.
  */
-export function planFirewall(desired: FirewallWish): Ruleset {
+export function planFirewall(desired: DesiredFirewall): Ruleset {
   return { chains: [planInput(desired), planForward(desired)] };
 }
 
-function planInput(desired: FirewallWish): Chain {
+function planInput(desired: DesiredFirewall): Chain {
   const { sshPorts, gossipPort, wireguardPort, clusterInterfaces, innerInterfaces, clusterNetworks } =
     desired;
   const networks = [LOOPBACK, ...clusterNetworks].map(prefix);
@@ -101,7 +101,7 @@ function planInput(desired: FirewallWish): Chain {
 }
 
 /** Plans the forward chain. It restricts only traffic to the mesh and to pods. */
-function planForward(desired: FirewallWish): Chain {
+function planForward(desired: DesiredFirewall): Chain {
   const rules = [
     accept("answers", ESTABLISHED),
     accept("the mesh and pods", incoming(desired.clusterInterfaces)),
@@ -132,7 +132,7 @@ function translatedFrom(protocol: PortRange["protocol"], range: Ports): readonly
 
 /** Returns the rules for each protocol's declared ports, one for each list of conditions. */
 function declared(
-  { openPorts }: FirewallWish,
+  { openPorts }: DesiredFirewall,
   conditions: (
     protocol: PortRange["protocol"],
     ranges: readonly Ports[],
@@ -145,7 +145,7 @@ function declared(
   });
 }
 
-function loadBalancers({ loadBalancerPorts = [], clusterNetworks }: FirewallWish): readonly Rule[] {
+function loadBalancers({ loadBalancerPorts = [], clusterNetworks }: DesiredFirewall): readonly Rule[] {
   const networks = anyOf([LOOPBACK, ...clusterNetworks].map(prefix));
   const toLanAddress: Statement = { match: { op: "!=", left: ORIGINAL_DESTINATION, right: networks } };
   return loadBalancerPorts.map((range) =>
@@ -153,14 +153,14 @@ function loadBalancers({ loadBalancerPorts = [], clusterNetworks }: FirewallWish
   );
 }
 
-function frontDoor({ frontDoorPorts = [] }: FirewallWish): readonly Rule[] {
+function frontDoor({ frontDoorPorts = [] }: DesiredFirewall): readonly Rule[] {
   return (["tcp", "udp"] as const).flatMap((protocol) => {
     const ranges = frontDoorPorts.filter((range) => range.protocol === protocol);
     return ranges.length === 0 ? [] : [accept("JupyterHub's front door", ports(protocol, ranges))];
   });
 }
 
-function directMpi({ mpi }: FirewallWish): readonly Rule[] {
+function directMpi({ mpi }: DesiredFirewall): readonly Rule[] {
   if (!mpi || mpi.peers.length === 0) return [];
   const fromPeers = is(payload("ip", "saddr"), anyOf(mpi.peers));
   return [accept("MPI between members", fromPeers, ports(mpi.ports.protocol, [mpi.ports]))];
@@ -170,7 +170,7 @@ function accept(comment: string, ...conditions: readonly Statement[]): Rule {
   return { comment, expr: [...conditions, { accept: null }] };
 }
 
-function deny({ mode }: FirewallWish, comment: string, ...conditions: readonly Statement[]): Rule {
+function deny({ mode }: DesiredFirewall, comment: string, ...conditions: readonly Statement[]): Rule {
   const counter = { counter: { packets: 0, bytes: 0 } };
   return { comment, expr: [...conditions, counter, mode === "on" ? { drop: null } : { accept: null }] };
 }

@@ -2,7 +2,7 @@ import { prefix } from "./plan-firewall.ts";
 import type { Ruleset } from "./ruleset.ts";
 
 /** A service that runs on one node of a network at a time, and can fail over to another. */
-export interface RedirectWish {
+export interface DesiredRedirect {
   /** The network, as an IPv4 CIDR. */
   readonly network: string;
   /** The service's TCP port, which is the same on every node. */
@@ -16,7 +16,7 @@ export interface RedirectWish {
  * This is for clients that resolve an address only once. Conntrack decides on the first packet, so established and half-open
  * connections keep their destination, and only the client's next attempt is redirected.
  */
-export function planRedirect({ network, port, to }: RedirectWish): Ruleset {
+export function planRedirect({ network, port, to }: DesiredRedirect): Ruleset {
   const address = { payload: { protocol: "ip", field: "daddr" } } as const;
   const destinationPort = { payload: { protocol: "tcp", field: "dport" } } as const;
   const expr = [

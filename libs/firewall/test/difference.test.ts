@@ -8,9 +8,9 @@ import {
   planFirewall,
   type Ruleset,
 } from "../src/index.ts";
-import { listed, WISH } from "./fixtures.ts";
+import { listed, DESIRED } from "./fixtures.ts";
 
-const plan = planFirewall(WISH);
+const plan = planFirewall(DESIRED);
 
 describe("differences", () => {
   it("ignore the order of sets and the values of counters", () => {
@@ -35,7 +35,7 @@ describe("differences", () => {
   });
 
   it("list added and removed ports", () => {
-    const other = planFirewall({ ...WISH, openPorts: [{ protocol: "tcp", first: 80, last: 80 }] });
+    const other = planFirewall({ ...DESIRED, openPorts: [{ protocol: "tcp", first: 80, last: 80 }] });
     expect(
       differences(plan, other).map(({ change, chain, rule }) => `${change} ${chain}: ${rule}`),
     ).to.deep.equal([

@@ -1,6 +1,12 @@
-import { judge, planFirewall, type FirewallWish, type Packet, type Ruleset } from "../src/index.ts";
+import {
+  evaluateRuleset,
+  planFirewall,
+  type DesiredFirewall,
+  type Packet,
+  type Ruleset,
+} from "../src/index.ts";
 
-export const WISH: FirewallWish = {
+export const DESIRED: DesiredFirewall = {
   mode: "on",
   gossipPort: 8686,
   wireguardPort: 51820,
@@ -39,6 +45,6 @@ export function arriving(change: Partial<Packet> = {}): Packet {
   };
 }
 
-export function judgeWish(desired: FirewallWish, packet: Packet): string {
-  return judge(listed(planFirewall(desired)), packet).judgement;
+export function decisionFor(desired: DesiredFirewall, packet: Packet): string {
+  return evaluateRuleset(listed(planFirewall(desired)), packet).judgement;
 }

@@ -1,9 +1,12 @@
 import { expect } from "chai";
-import type { FirewallWish, Packet } from "../src/index.ts";
-import { arriving, judgeWish, WISH } from "./fixtures.ts";
+import type { DesiredFirewall, Packet } from "../src/index.ts";
+import { arriving, decisionFor, DESIRED } from "./fixtures.ts";
 
 describe("the port of a LoadBalancer Service", () => {
-  const open: FirewallWish = { ...WISH, loadBalancerPorts: [{ protocol: "tcp", first: 8080, last: 8080 }] };
+  const open: DesiredFirewall = {
+    ...DESIRED,
+    loadBalancerPorts: [{ protocol: "tcp", first: 8080, last: 8080 }],
+  };
   const toPod = {
     hook: "forward",
     oifname: "cni0",
@@ -12,7 +15,7 @@ describe("the port of a LoadBalancer Service", () => {
     askedPort: 8080,
   } as const;
   const admits = (packet: Partial<Packet>): boolean =>
-    judgeWish(open, arriving(packet)) !== judgeWish(WISH, arriving(packet));
+    decisionFor(open, arriving(packet)) !== decisionFor(DESIRED, arriving(packet));
 
   it("admits what kube-proxy forwards from a LAN address", () => {
     expect(admits(toPod)).to.equal(true);

@@ -8,7 +8,7 @@ const PREFIX = "cos-fw-test";
 const GUEST = join(import.meta.dirname, "guest.ts");
 
 /** Returns why the namespace tests cannot run on this host, or undefined if they can. */
-export async function whyNotHere(): Promise<string | undefined> {
+export async function reasonToSkip(): Promise<string | undefined> {
   if (process.geteuid?.() !== 0) return "they create network namespaces: run them as root";
   const { failed } = await execa("nft", ["--version"], { reject: false });
   return failed ? "there is no nft: install the package nftables" : undefined;
@@ -18,13 +18,13 @@ export async function whyNotHere(): Promise<string | undefined> {
  * An isolated test network. The namespace "machine" has an `eth0` to a LAN neighbour, a `cos0` to another member, a `cni0` to a
  * pod and a `docker0` to a container, each in its own namespace. Disposing it removes them all.
  */
-export class Surroundings implements AsyncDisposable {
+export class TestNetwork implements AsyncDisposable {
   readonly #children: ChildProcess[] = [];
   readonly #namespaces: string[] = [];
 
-  static async open(): Promise<Surroundings> {
+  static async open(): Promise<TestNetwork> {
     await removeLeftovers();
-    const network = new Surroundings();
+    const network = new TestNetwork();
     try {
       await network.#build();
       return network;

@@ -1,22 +1,29 @@
 import { once } from "node:events";
 import { expect } from "chai";
-import { differences, isSameRuleset, judge, planFirewall, planPause, planRedirect } from "../src/index.ts";
+import {
+  differences,
+  isSameRuleset,
+  evaluateRuleset,
+  planFirewall,
+  planPause,
+  planRedirect,
+} from "../src/index.ts";
 import { FirewallError, Nftables } from "../src/drivers/index.ts";
-import { arriving, WISH } from "./fixtures.ts";
-import { Surroundings, whyNotHere } from "./namespaces.ts";
+import { arriving, DESIRED } from "./fixtures.ts";
+import { TestNetwork, reasonToSkip } from "./namespaces.ts";
 
-const desired = { ...WISH, clusterNetworks: ["10.86.0.0/16", "10.112.0.0/12"] };
+const desired = { ...DESIRED, clusterNetworks: ["10.86.0.0/16", "10.112.0.0/12"] };
 const plan = planFirewall(desired);
 const SSH = 22;
 const [GOSSIP, WIREGUARD, DECLARED, API, KUBELET, OTHER] = [8686, 51_820, 443, 6443, 10_250, 5000];
 const ALL = [SSH, GOSSIP, WIREGUARD, DECLARED, API, KUBELET, OTHER];
 
-const reason = await whyNotHere();
+const reason = await reasonToSkip();
 if (reason !== undefined) it(`the kernel's packet filter is not tested here: ${reason}`);
 else {
   describe("the kernel's packet filter, with sockets on both sides", function () {
     this.timeout(120_000);
-    let network: Surroundings;
+    let network: TestNetwork;
     let nftables: Nftables;
     const nft = (...args: readonly string[]) => network.run("machine", "nft", ...args);
 
@@ -33,7 +40,7 @@ else {
     }
 
     before(async () => {
-      network = await Surroundings.open();
+      network = await TestNetwork.open();
       nftables = new Nftables({ namespace: network.namespace("machine") });
       await network.listen("machine", ALL);
       await network.listen("pod", [OTHER]);
@@ -163,7 +170,7 @@ else {
           chain post { type nat hook postrouting priority srcnat; ct status dnat masquerade; }
         }`);
         const openPorts = [{ protocol: "tcp", first: 30_080, last: 30_080 } as const];
-        const declared = planFirewall({ ...WISH, openPorts });
+        const declared = planFirewall({ ...DESIRED, openPorts });
         const closed = ["tcp/192.0.2.1/30081", "udp/192.0.2.1/30080", "udp/192.0.2.1/30081"];
         if (endpoint === "10.86.0.1") closed.push("tcp/10.87.0.5/30080");
         const open = ["tcp/192.0.2.1/30080"];
@@ -208,7 +215,7 @@ else {
       expect(differences(await nftables.observe(), plan)).to.deep.equal([]);
       expect(await nft("list", "table", "inet", "theirs")).to.equal(theirs);
       expect(
-        judge(
+        evaluateRuleset(
           await nft("--json", "list", "ruleset"),
           arriving({ destinationPort: 9 }),
           ({ table }) => table === "cluster_os",

@@ -5,10 +5,10 @@ import {
   renderReplacement,
   TABLE,
   describeRule,
-  type FirewallWish,
+  type DesiredFirewall,
   type Packet,
 } from "../src/index.ts";
-import { arriving, judgeWish, WISH } from "./fixtures.ts";
+import { arriving, decisionFor, DESIRED } from "./fixtures.ts";
 import { expectGolden } from "./golden.ts";
 
 const V6 = { source: "fe80::9", destination: "fe80::1" };
@@ -199,19 +199,19 @@ const FORWARDED: typeof ROWS = [
 describe("planFirewall", () => {
   for (const { name, packet, isAccepted } of ROWS) {
     it(`${isAccepted ? "accepts" : "drops"} ${name}`, () => {
-      expect(judgeWish(WISH, arriving(packet))).to.equal(isAccepted ? "accept" : "drop");
+      expect(decisionFor(DESIRED, arriving(packet))).to.equal(isAccepted ? "accept" : "drop");
     });
   }
 
   for (const { name, packet, isAccepted } of FORWARDED) {
     it(`${isAccepted ? "forwards" : "drops"}: ${name}`, () => {
       const expected = isAccepted ? "accept" : "drop";
-      expect(judgeWish(WISH, arriving({ ...packet, hook: "forward" }))).to.equal(expected);
+      expect(decisionFor(DESIRED, arriving({ ...packet, hook: "forward" }))).to.equal(expected);
     });
   }
 
   it("opens the front door's ports only while it runs, and only on this node's own addresses", () => {
-    const closed = { ...WISH, openPorts: [] };
+    const closed = { ...DESIRED, openPorts: [] };
     const frontDoorPorts = [
       { protocol: "tcp", first: 443, last: 443 },
       { protocol: "udp", first: 5353, last: 5353 },
@@ -220,30 +220,30 @@ describe("planFirewall", () => {
     const https = { destinationPort: 443 };
     const mdns = { destination: "224.0.0.251", protocol: "udp", destinationPort: 5353 } as const;
     for (const packet of [https, mdns]) {
-      expect(judgeWish(closed, arriving(packet))).to.equal("drop");
-      expect(judgeWish(open, arriving(packet))).to.equal("accept");
+      expect(decisionFor(closed, arriving(packet))).to.equal("drop");
+      expect(decisionFor(open, arriving(packet))).to.equal("accept");
     }
-    const [inCluster = ""] = WISH.clusterNetworks[0]?.split("/") ?? [];
-    expect(judgeWish(open, arriving({ ...https, destination: inCluster }))).to.equal("drop");
+    const [inCluster = ""] = DESIRED.clusterNetworks[0]?.split("/") ?? [];
+    expect(decisionFor(open, arriving({ ...https, destination: inCluster }))).to.equal("drop");
     expect(planFirewall(open).chains[1]).to.deep.equal(planFirewall(closed).chains[1]);
   });
 
   it("drops nothing in observe mode, and has the same counters", () => {
-    const observing: FirewallWish = { ...WISH, mode: "observe" };
-    for (const { packet } of ROWS) expect(judgeWish(observing, arriving(packet))).to.equal("accept");
-    const counters = (desired: FirewallWish) =>
+    const observing: DesiredFirewall = { ...DESIRED, mode: "observe" };
+    for (const { packet } of ROWS) expect(decisionFor(observing, arriving(packet))).to.equal("accept");
+    const counters = (desired: DesiredFirewall) =>
       planFirewall(desired).chains.flatMap(({ rules }) =>
         rules
           .filter(({ expr }) => expr.some((statement) => "counter" in statement))
           .map(({ comment }) => comment),
       );
-    expect(counters(observing)).to.deep.equal(counters(WISH));
+    expect(counters(observing)).to.deep.equal(counters(DESIRED));
   });
 
   it("matches the golden files", () => {
-    expectGolden("member.json", renderReplacement(TABLE, planFirewall(WISH)));
-    expectGolden("member.txt", text(WISH));
-    expectGolden("alone.txt", text({ ...WISH, openPorts: [], innerInterfaces: [], clusterNetworks: [] }));
+    expectGolden("member.json", renderReplacement(TABLE, planFirewall(DESIRED)));
+    expectGolden("member.txt", text(DESIRED));
+    expectGolden("alone.txt", text({ ...DESIRED, openPorts: [], innerInterfaces: [], clusterNetworks: [] }));
   });
 
   const port = fc.integer({ min: 1, max: 65_535 });
@@ -280,7 +280,7 @@ describe("planFirewall", () => {
         (desired, iifname, source, at) => {
           const destinationPort = desired.sshPorts[at % desired.sshPorts.length] ?? 22;
           const destination = source.includes(":") ? "fe80::1" : "192.168.1.1";
-          expect(judgeWish(desired, arriving({ iifname, source, destination, destinationPort }))).to.equal(
+          expect(decisionFor(desired, arriving({ iifname, source, destination, destinationPort }))).to.equal(
             "accept",
           );
         },
@@ -299,13 +299,13 @@ describe("planFirewall", () => {
               protocol === "tcp" && first <= destinationPort && destinationPort <= last,
           );
         const isOpen = desired.mode === "observe" || isDeclared;
-        expect(judgeWish(desired, arriving({ destinationPort }))).to.equal(isOpen ? "accept" : "drop");
+        expect(decisionFor(desired, arriving({ destinationPort }))).to.equal(isOpen ? "accept" : "drop");
       }),
     );
   });
 });
 
-function text(desired: FirewallWish): string {
+function text(desired: DesiredFirewall): string {
   return planFirewall(desired)
     .chains.flatMap(({ name, rules }) => [`${name}:`, ...rules.map((rule) => `  ${describeRule(rule)}`), ""])
     .join("\n");

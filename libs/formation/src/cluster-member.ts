@@ -12,7 +12,7 @@ import { recordName } from "./records/frame.ts";
 import type { GenesisBallot } from "./paxos/genesis.ts";
 import { BeaconResponder } from "./discovery/beacon-responder.ts";
 import { dissolutionKey, ESTABLISHED_KEY, type Ledger, type Statement } from "./records/ledger.ts";
-import { Meetings, type OtherCluster } from "./merge/meetings.ts";
+import { ReportExchange, type OtherCluster } from "./merge/report-exchange.ts";
 import { KeyRingManager } from "./keyring/keyring-manager.ts";
 import type { Epoch } from "./state.ts";
 import type { FormationTopic } from "./topic.ts";
@@ -37,7 +37,7 @@ export class ClusterMember {
   readonly #epochs: EpochBallot;
   readonly #ring: KeyRingManager;
   readonly #responder: BeaconResponder;
-  readonly #reportExchange: Meetings;
+  readonly #reportExchange: ReportExchange;
   #isEstablishedAnnounced = false;
   #isEndAnnounced = false;
 
@@ -60,7 +60,7 @@ export class ClusterMember {
     this.#epochs = new EpochBallot(context, ledger, now, (record) =>
       publish({ key: ESTABLISHED_KEY, bytes: record }),
     );
-    this.#reportExchange = new Meetings(context, ledger);
+    this.#reportExchange = new ReportExchange(context, ledger);
   }
 
   get wakeAt(): Instant {
@@ -132,7 +132,7 @@ export class ClusterMember {
       case "ring-request":
         return this.#ring.receiveRequest(record, from, now);
       case "ring-handing":
-        return this.#ring.receiveHanding(record, from, now);
+        return this.#ring.receiveTransfer(record, from, now);
       case "notice":
         return this.#publish(this.#responder.openNotice(record));
       case "farewell":
@@ -158,7 +158,7 @@ export class ClusterMember {
       case "formation/application":
         return this.#admitter.receiveRelayed(from, body, now);
       case "formation/answer":
-        return this.#admitter.passAnswer(body);
+        return this.#admitter.forwardResponse(body);
       case "formation/standing":
         return this.#reportExchange.receiveRelayed(body, now);
       default:

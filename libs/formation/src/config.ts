@@ -88,7 +88,7 @@ export const DEFAULT_FORMATION_CONFIG: FormationConfig = {
  * Multiplies the response timeouts by `timeoutScale`, for slow hardware. Otherwise every ballot could time
  * out there, and no cluster would ever form. Beacon and report intervals do not change.
  */
-export function patientFormation(timeoutScale: number): Partial<FormationConfig> {
+export function scaledFormationConfig(timeoutScale: number): Partial<FormationConfig> {
   if (timeoutScale === 1) return {};
   const longer = [
     ...(["candidateFreshMs", "quorumPatienceMs", "ballotResendMs", "ballotTimeoutMs"] as const),

@@ -5,7 +5,7 @@ import type { Diagnostic } from "./diagnostic.ts";
 import type { FormationTopic } from "./topic.ts";
 
 /** A node that requests to join. Its signature was verified. */
-export interface ApplicantView {
+export interface JoiningNode {
   readonly nodeId: NodeId;
   readonly wireguardKey: Uint8Array;
   readonly sealingKey: Uint8Array;
@@ -35,7 +35,7 @@ export type FormationEffect =
   | { readonly kind: "publish"; readonly key: string; readonly bytes: Uint8Array }
   /** The gossip keys for encryption or decryption changed. */
   | { readonly kind: "ring-keys" }
-  | { readonly kind: "application"; readonly applicant: ApplicantView }
+  | { readonly kind: "application"; readonly applicant: JoiningNode }
   | { readonly kind: "epoch"; readonly epoch: number; readonly initialiser: NodeId }
   | { readonly kind: "established"; readonly established: EstablishedPayload }
   | { readonly kind: "diagnostic"; readonly diagnostic: Diagnostic };

@@ -2,7 +2,7 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Address } from "@cluster-os/membership";
 import type { Instant } from "@cluster-os/std";
 import type { FormationContext } from "./context.ts";
-import type { OwnStanding } from "./merge/meetings.ts";
+import type { OwnClusterReport } from "./merge/report-exchange.ts";
 import type { MissingKey } from "./keyring/keyring-manager.ts";
 import type { FormationTopic } from "./topic.ts";
 
@@ -36,7 +36,7 @@ export type FormationInput =
   | ({ readonly kind: "revoke" } & RevocationDecision)
   | { readonly kind: "joined"; readonly epoch: number }
   | { readonly kind: "rotate-ring-key" }
-  | { readonly kind: "standing"; readonly standing: OwnStanding }
+  | { readonly kind: "standing"; readonly standing: OwnClusterReport }
   | { readonly kind: "dissolve"; readonly into: string }
   | ({ readonly kind: "unknown-ring-key" } & MissingKey);
 

@@ -19,7 +19,7 @@ import { recordName, unframe } from "./records/frame.ts";
 import { Joiner } from "./admission/joiner.ts";
 import { JoinKeys } from "./admission/join-keys.ts";
 import { Ledger } from "./records/ledger.ts";
-import type { OtherCluster } from "./merge/meetings.ts";
+import type { OtherCluster } from "./merge/report-exchange.ts";
 import { Neighbours } from "./discovery/neighbours.ts";
 import type { JoinStage } from "./node-protocol/node-protocol-interface.ts";
 import { CloneDetector } from "./discovery/clone-detector.ts";

@@ -1,6 +1,6 @@
 import { NodeId, decodeCbor, encodeCbor } from "@cluster-os/identity";
 import { RingKey } from "@cluster-os/admission";
-import { invariant, NewerFormatError, refuseNewerFormat, type Instant } from "@cluster-os/std";
+import { invariant, NewerFormatError, rejectNewerFormat, type Instant } from "@cluster-os/std";
 import { z } from "zod";
 import { Bytes } from "./records/fields.ts";
 import { AcceptorState } from "./paxos/ballot-message.ts";
@@ -90,7 +90,7 @@ export function decodeNodeState(bytes: Uint8Array | undefined): NodeState {
   if (!bytes) return FIRST_STATE;
   try {
     const stored = decodeCbor(bytes);
-    refuseNewerFormat("the saved formation state", stored);
+    rejectNewerFormat("the saved formation state", stored);
     // Fields that a newer release added survive a rollback.
     return { ...(stored as object), ...NodeState.parse(stored) };
   } catch (cause) {

@@ -1,7 +1,7 @@
 import { encodeCbor, openRecord } from "@cluster-os/identity";
 import { expect } from "chai";
 import { JoinKey } from "../src/admission/join-key.ts";
-import { DEFAULT_FORMATION_CONFIG, patientFormation } from "../src/config.ts";
+import { DEFAULT_FORMATION_CONFIG, scaledFormationConfig } from "../src/config.ts";
 import { Beacon } from "../src/discovery/beacon.ts";
 import { unframe } from "../src/records/frame.ts";
 import { Lan } from "./support/protocols.ts";
@@ -57,7 +57,7 @@ describe("the address plan of a new cluster", () => {
   });
 
   it("waits longer on slow hardware", () => {
-    expect(patientFormation(3).leaseWaitMs).to.equal(3 * leaseWaitMs);
+    expect(scaledFormationConfig(3).leaseWaitMs).to.equal(3 * leaseWaitMs);
   });
 
   for (const at of [0, 1, 2]) {

@@ -1,13 +1,13 @@
 import { expect } from "chai";
 import fc from "fast-check";
 import { nodeIdOf, type NodeId } from "@cluster-os/identity";
-import { answerRequest, Proposal, type Answer, type Request } from "../src/paxos/ballot.ts";
+import { respondToRequest, Proposal, type BallotResponse, type Request } from "../src/paxos/ballot.ts";
 import type { AcceptorState } from "../src/paxos/ballot-message.ts";
 import { SAFE_RULES } from "../src/rules.ts";
 
 const node = (number: number): NodeId => nodeIdOf(new Uint8Array(32).fill(number));
 const ballot = (round: number, proposer = 1) => ({ round, proposer: node(proposer) });
-const ask = (state: AcceptorState, request: Request) => answerRequest(state, request, 3, SAFE_RULES);
+const ask = (state: AcceptorState, request: Request) => respondToRequest(state, request, 3, SAFE_RULES);
 const prepare = (round: number, proposer = 1): Request => ({
   kind: "prepare",
   ballot: ballot(round, proposer),
@@ -66,7 +66,7 @@ describe("proposal", () => {
 
   it("must keep the value of the highest ballot that was accepted", () => {
     const proposal = new Proposal({ ballot: ballot(9), electorate: 3, rules: SAFE_RULES });
-    const promise = (round: number, value: number): Extract<Answer, { kind: "promise" }> => ({
+    const promise = (round: number, value: number): Extract<BallotResponse, { kind: "promise" }> => ({
       kind: "promise",
       ballot: ballot(9),
       electorate: 3,
@@ -104,7 +104,7 @@ describe("single-decree Paxos", () => {
             });
             proposals.set(proposer, proposal);
           }
-          const { state, answer } = answerRequest(
+          const { state, answer } = respondToRequest(
             acceptors[acceptor]!,
             proposal.request(false),
             COUNT,

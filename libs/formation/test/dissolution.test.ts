@@ -1,9 +1,9 @@
-import { signDissolution, signStanding } from "@cluster-os/admission";
+import { signDissolution, signClusterReport } from "@cluster-os/admission";
 import { signingKeyFromSeed } from "@cluster-os/identity";
 import { expect } from "chai";
 import { frame } from "../src/records/frame.ts";
 import { JoinKey, joinKeyId } from "../src/admission/join-key.ts";
-import { signMeeting } from "../src/merge/meeting-record.ts";
+import { signReportEnvelope } from "../src/merge/report-envelope.ts";
 import { signDissolutionNotice } from "../src/admission/notice.ts";
 import { Lan, type ProtocolNode } from "./support/protocols.ts";
 import { JOIN_KEY } from "./support/world.ts";
@@ -87,14 +87,14 @@ describe("two clusters that meet", () => {
     const { lan, left, right } = met();
     const [sender, receiver] = [serverOf(left), serverOf(right)];
     const key = signingKeyFromSeed(sender.protocol.authoritySeed!);
-    const genuine = signStanding(sender.protocol.genesis!, EMPTY, key);
-    const forged = signStanding(
+    const genuine = signClusterReport(sender.protocol.genesis!, EMPTY, key);
+    const forged = signClusterReport(
       sender.protocol.genesis!,
       EMPTY,
       signingKeyFromSeed(receiver.protocol.authoritySeed!),
     );
     const sendReport = (standing: Uint8Array, joinKey: Uint8Array) => {
-      const bytes = frame(signMeeting(standing, sender.identity, new JoinKey(joinKey))!);
+      const bytes = frame(signReportEnvelope(standing, sender.identity, new JoinKey(joinKey))!);
       lan.feed(receiver, { kind: "datagram", from: sender.address, bytes });
       return receiver.protocol.otherClusters[0]?.standing;
     };

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import type { z } from "zod";
-import { Answer, Application } from "../src/admission/application-record.ts";
+import { JoinResponse, JoinRequest } from "../src/admission/join-messages.ts";
 import { Beacon } from "../src/discovery/beacon.ts";
 import { RingRequest } from "../src/keyring/ring-message.ts";
 
@@ -11,8 +11,8 @@ const page = readFileSync(join(import.meta.dirname, "../../../docs/reference/rec
 describe("the records reference page", () => {
   const records: readonly (readonly [string, z.ZodObject])[] = [
     ["beacon 1", Beacon],
-    ["applicant 1", Application],
-    ["answer 1", Answer],
+    ["applicant 1", JoinRequest],
+    ["answer 1", JoinResponse],
     ["ring-request 1", RingRequest],
   ];
   for (const [name, { shape }] of records)

@@ -1,4 +1,4 @@
-import { DEFAULT_FORMATION_CONFIG, patientFormation } from "../src/config.ts";
+import { DEFAULT_FORMATION_CONFIG, scaledFormationConfig } from "../src/config.ts";
 import { expect } from "chai";
 import { openFounderSecrets } from "@cluster-os/admission";
 import { generateAgreementKey, generateIdentity, nodeIdOf, publicKeyOf } from "@cluster-os/identity";
@@ -528,12 +528,12 @@ describe("bootstrap epochs", () => {
 
 describe("timeout scale", () => {
   it("extends response timeouts, and changes nothing at 1", () => {
-    expect(patientFormation(1)).to.deep.equal({});
-    const patient = { ...DEFAULT_FORMATION_CONFIG, ...patientFormation(10) };
+    expect(scaledFormationConfig(1)).to.deep.equal({});
+    const patient = { ...DEFAULT_FORMATION_CONFIG, ...scaledFormationConfig(10) };
     const { ballotTimeoutMs, beaconMs, applicationMs, applicationMaxMs } = patient;
     expect(ballotTimeoutMs).to.equal(10 * DEFAULT_FORMATION_CONFIG.ballotTimeoutMs);
     expect(beaconMs).to.equal(DEFAULT_FORMATION_CONFIG.beaconMs);
     expect(applicationMaxMs).to.equal(2 * applicationMs);
-    expect(patientFormation(2).applicationMaxMs).to.equal(DEFAULT_FORMATION_CONFIG.applicationMaxMs);
+    expect(scaledFormationConfig(2).applicationMaxMs).to.equal(DEFAULT_FORMATION_CONFIG.applicationMaxMs);
   });
 });

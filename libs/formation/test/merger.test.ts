@@ -1,12 +1,12 @@
-import type { MergerDecision, StandingPayload } from "@cluster-os/admission";
+import type { MergerDecision, ClusterReportPayload } from "@cluster-os/admission";
 import { expect } from "chai";
 import fc from "fast-check";
-import { barredBy, compareStandings, planMerger, type MergerStep } from "../src/index.ts";
+import { mergeBlocker, compareClusterReports, planMerger, type MergerStep } from "../src/index.ts";
 
 const [A, B, C] = ["a", "b", "c"].map((digit) => digit.repeat(32)) as [string, string, string];
 const id = (digit: string): string => digit.repeat(16);
 
-function cluster(clusterId: string, standing: Partial<StandingPayload> = {}): StandingPayload {
+function cluster(clusterId: string, standing: Partial<ClusterReportPayload> = {}): ClusterReportPayload {
   return { clusterId, isInUse: false, nodes: 2, ...standing };
 }
 const yields = (other: string, number = "1"): { decision: MergerDecision } => ({
@@ -24,8 +24,8 @@ const NEEDS_APPROVAL = { needsApproval: true } as const;
 describe("planMerger", () => {
   const cases: readonly (readonly [
     what: string,
-    own: StandingPayload,
-    others: readonly StandingPayload[],
+    own: ClusterReportPayload,
+    others: readonly ClusterReportPayload[],
     step: MergerStep,
     isSettled?: boolean,
   ])[] = [
@@ -125,8 +125,8 @@ describe("planMerger", () => {
 
   const hosts: readonly (readonly [
     what: string,
-    host: StandingPayload,
-    guest: StandingPayload,
+    host: ClusterReportPayload,
+    guest: ClusterReportPayload,
     by?: string,
   ])[] = [
     ["requires approval", cluster(A, NEEDS_APPROVAL), cluster(B), A],
@@ -144,18 +144,18 @@ describe("planMerger", () => {
   ];
   for (const [what, host, guest, expected] of hosts)
     it(`the cluster that would stay ${what}: ${expected ? "barred" : "not barred"}`, () => {
-      expect([barredBy(host, guest), barredBy(guest, host)]).to.deep.equal([expected, expected]);
+      expect([mergeBlocker(host, guest), mergeBlocker(guest, host)]).to.deep.equal([expected, expected]);
     });
 });
 
 /** Models clusters that each have their own etcd and possibly stale reports of the others. */
 class Model {
-  readonly clusters: StandingPayload[];
-  readonly #reports: StandingPayload[][];
+  readonly clusters: ClusterReportPayload[];
+  readonly #reports: ClusterReportPayload[][];
   readonly #settled = new Set<string>();
   #ids = 0;
 
-  constructor(initial: readonly Partial<StandingPayload>[]) {
+  constructor(initial: readonly Partial<ClusterReportPayload>[]) {
     this.clusters = initial.map((standing, at) => cluster("abcd"[at]!.repeat(32), standing));
     this.#reports = initial.map(() => []);
   }
@@ -199,7 +199,7 @@ class Model {
   /** Whether every chain of dissolved clusters ends at a live one. */
   get endsSomewhere(): boolean {
     return this.clusters.every((first) => {
-      let at: StandingPayload | undefined = first;
+      let at: ClusterReportPayload | undefined = first;
       for (let steps = 0; at?.decision?.kind === "dissolved"; steps += 1) {
         if (steps > this.clusters.length) return false;
         const { other }: MergerDecision = at.decision;
@@ -264,8 +264,9 @@ describe("clusters with stale reports of each other", () => {
             model.settle(to);
           }
         const living = model.clusters.filter(({ decision }) => decision?.kind !== "dissolved");
-        const isNeeded = (one: StandingPayload): boolean =>
-          one.isInUse || !living.some((other) => !other.needsApproval && compareStandings(other, one) < 0);
+        const isNeeded = (one: ClusterReportPayload): boolean =>
+          one.isInUse ||
+          !living.some((other) => !other.needsApproval && compareClusterReports(other, one) < 0);
         expect(living.filter((one) => !isNeeded(one))).to.deep.equal([]);
       }),
       { numRuns: 2_000 },

@@ -1,11 +1,11 @@
 import { expect } from "chai";
-import { handRingKeys, openRevocation, signAdmission, signRevocation } from "@cluster-os/admission";
+import { sealRingKeys, openRevocation, signAdmission, signRevocation } from "@cluster-os/admission";
 import { generateAgreementKey, generateIdentity, signingKeyFromSeed } from "@cluster-os/identity";
 import { seededRng } from "@cluster-os/std";
 import { JoinKey } from "../src/admission/join-key.ts";
 import { signNotice } from "../src/admission/notice.ts";
 import { frame } from "../src/records/frame.ts";
-import { signRingHanding, signRingRequest } from "../src/keyring/ring-message.ts";
+import { signRingTransfer, signRingRequest } from "../src/keyring/ring-message.ts";
 import { Lan, type ProtocolNode } from "./support/protocols.ts";
 import { JOIN_KEY, TestNode, World } from "./support/world.ts";
 
@@ -159,8 +159,8 @@ describe("a revocation among members", () => {
       );
       const keys = [{ id: 1, key: new Uint8Array(32) }];
       const handing = { clusterId, keys, records: [], revocations: [forged], admission };
-      const box = handRingKeys(third.sealing.publicKey, handing, seededRng(668));
-      const bytes = frame(signRingHanding(box, thief));
+      const box = sealRingKeys(third.sealing.publicKey, handing, seededRng(668));
+      const bytes = frame(signRingTransfer(box, thief));
       lan.feed(third, { kind: "datagram", from: "10.0.0.66:8686", bytes });
       expect(third.protocol.roster!.isAdmitted(server.nodeId)).to.equal(true);
       expect(third.protocol.roster!.isAdmitted(thief.nodeId)).to.equal(false);

@@ -3,7 +3,7 @@ import type { NodeCapabilities } from "@cluster-os/api";
 import { listNames, readText } from "./kernel-files.ts";
 
 /** Counts the online logical CPUs from a list such as "0-3,8". Returns at least 1. */
-export async function countProcessors(root: string): Promise<number> {
+export async function countCpus(root: string): Promise<number> {
   const online = (await readText(join(root, "sys/devices/system/cpu/online"))) ?? "";
   const count = online.split(",").reduce((sum, range) => sum + countRange(range), 0);
   return Math.max(1, count);
@@ -22,7 +22,7 @@ export async function readCpuTopology(root: string): Promise<NonNullable<NodeCap
   };
   return {
     sockets: Math.max(1, await countDistinct("physical_package_id")),
-    cores: (await countDistinct("thread_siblings_list")) || (await countProcessors(root)),
+    cores: (await countDistinct("thread_siblings_list")) || (await countCpus(root)),
   };
 }
 

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { NodeCapabilities } from "@cluster-os/api";
 import { expect } from "chai";
-import { countProcessors, readCapabilities, readVersions } from "../src/index.ts";
+import { countCpus, readCapabilities, readVersions } from "../src/index.ts";
 
 const MIB = 2 ** 20;
 
@@ -170,7 +170,7 @@ describe("a host's hardware", () => {
   for (const [online, count] of cpuLists) {
     it(`counts ${count} for the CPU list "${online}"`, async () => {
       await writeTree({ "sys/devices/system/cpu/online": `${online}\n` });
-      expect(await countProcessors(root)).to.equal(count);
+      expect(await countCpus(root)).to.equal(count);
     });
   }
 

@@ -10,3 +10,4 @@ export * from "./pair-secret.ts";
 export * from "./record.ts";
 export * from "./seal.ts";
 export * from "./small-order.ts";
+export * from "./deprecated.ts";

@@ -23,11 +23,11 @@ export function deriveKey(secret: Uint8Array, salt: Uint8Array, purpose: string)
   return new Uint8Array(hkdfSync("sha256", secret, salt, utf8(purpose), 32));
 }
 
-/** A 32-byte secret key, either raw or, for frequent use, prepared by {@link keptKey}. */
+/** A 32-byte secret key, either raw or, for frequent use, prepared by {@link toSecretKey}. */
 export type SecretKey = Uint8Array | KeyObject;
 
 /** Converts a key to a key object, which makes node:crypto operations three times faster. */
-export function keptKey(key: Uint8Array): SecretKey {
+export function toSecretKey(key: Uint8Array): SecretKey {
   return createSecretKey(key);
 }
 

@@ -8,7 +8,11 @@ export interface WorldChange {
 }
 
 /** Generates endless random creations, updates and deletions of `count` objects, in batches with one change per object. */
-export function* history(rng: Rng, count: number, batchSize: number): Generator<readonly WorldChange[]> {
+export function* randomChanges(
+  rng: Rng,
+  count: number,
+  batchSize: number,
+): Generator<readonly WorldChange[]> {
   const present = new Set<string>();
   for (let step = 0; ;) {
     const batch = new Map<string, WorldChange>();

@@ -45,7 +45,7 @@ async function startFake({ seed }: InformerContract): Promise<InformerTarget> {
       await nextTick();
       await new Promise((resolve) => setTimeout(resolve, 8));
     },
-    truth: async () =>
+    actualVersions: async () =>
       new Map(
         [...world.at("configmaps")].map(([key, { metadata }]) => [key, metadata.resourceVersion ?? ""]),
       ),

@@ -74,7 +74,7 @@ describe("controller building blocks on a real API server, as a named user", fun
         backoff: { initialMs: 10, maxMs: 100, factor: 2 },
       },
       change: async (batch) => void (await Promise.all(batch.map(applyChange))),
-      truth: async () => {
+      actualVersions: async () => {
         const { items } = await client.list(RESOURCES.configMap, { labelSelector: "test=informer" });
         return new Map(
           items.map(({ metadata }) => [`default/${metadata.name}`, metadata.resourceVersion ?? ""] as const),

@@ -14,7 +14,7 @@ import {
   type InformerOptions,
   type ConfigMap,
 } from "../src/index.ts";
-import { history, type WorldChange } from "./changes.ts";
+import { randomChanges, type WorldChange } from "./changes.ts";
 
 /** An API server whose ConfigMaps in the namespace `default` change while an informer watches them. */
 export interface InformerTarget extends AsyncDisposable {
@@ -22,7 +22,7 @@ export interface InformerTarget extends AsyncDisposable {
   /** Applies a batch of changes, concurrently or in sequence. */
   change(batch: readonly WorldChange[]): Promise<void>;
   /** Returns the actual version of each object, by key. */
-  truth(): Promise<ReadonlyMap<string, string>>;
+  actualVersions(): Promise<ReadonlyMap<string, string>>;
   /** Stops injecting faults. */
   heal(): void;
   readonly settings?: Partial<InformerOptions<ConfigMap>>;
@@ -102,14 +102,14 @@ export function describeInformer(
     controller.start();
 
     const heapMib: number[] = [];
-    const batches = history(seededRng(seed), objects, 20);
+    const batches = randomChanges(seededRng(seed), objects, 20);
     for (let done = 0; done < changes; done += 20) {
       await target.change(batches.next().value as readonly WorldChange[]);
       if (done % Math.ceil(changes / 5 / 20) === 0 && done >= changes / 2) heapMib.push(heapInUse());
     }
     target.heal();
 
-    const actual = await target.truth();
+    const actual = await target.actualVersions();
     const versions = (): ReadonlyMap<string, string> =>
       new Map(informer.store.list().map(({ metadata }) => [keyOf(metadata), metadata.resourceVersion ?? ""]));
     const hasAudited = (): boolean => target.settings?.auditEveryMs === undefined || audits > 0;

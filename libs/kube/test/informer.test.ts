@@ -17,7 +17,14 @@ import {
   type ConfigMap,
   type InformerOptions,
 } from "../src/index.ts";
-import { BACKOFF, isSeen, planNext, STALE_LISTS, type Act, type Ending } from "../src/informer/plan.ts";
+import {
+  BACKOFF,
+  isSeen,
+  planNext,
+  STALE_LISTS,
+  type InformerAction,
+  type ActionResult,
+} from "../src/informer/plan.ts";
 import { FakeApiServer, NO_FAULTS, type RequestFault, type WatchFault } from "./fake/index.ts";
 
 describe("an informer's next action", () => {
@@ -25,11 +32,11 @@ describe("an informer's next action", () => {
     new KubeError("", { status, retryAfterMs });
   const table: readonly {
     readonly name: string;
-    readonly action: Act;
-    readonly result: Ending;
+    readonly action: InformerAction;
+    readonly result: ActionResult;
     readonly failures?: number;
     readonly isAuditDue?: boolean;
-    readonly expected: readonly [Act, number, number];
+    readonly expected: readonly [InformerAction, number, number];
   }[] = [
     { name: "watches after a list", action: "list", result: "done", expected: ["watch", 0, 0] },
     {
@@ -139,7 +146,7 @@ describe("an informer's next action", () => {
   for (const { name, action, result, failures = 0, isAuditDue = false, expected } of table)
     it(name, () => {
       const next = planNext(action, result, { failures, isAuditDue, backoff: BACKOFF }, rng);
-      expect([next.act, next.afterMs, next.failures]).to.deep.equal(expected);
+      expect([next.action, next.afterMs, next.failures]).to.deep.equal(expected);
     });
 
   it("compares versions as integers of any length", () => {

@@ -22,7 +22,7 @@ import {
   type Event,
   type ObjectMeta,
 } from "../src/index.ts";
-import { EventBook, type Occurrence } from "../src/write/event-book.ts";
+import { EventCorrelator, type Occurrence } from "../src/write/event-correlator.ts";
 import { FakeApiServer } from "./fake/index.ts";
 
 describe("finalizers", () => {
@@ -134,7 +134,7 @@ describe("events", () => {
     });
 
   it("a repeated event increments its series until six idle minutes have passed", () => {
-    const correlator = new EventBook();
+    const correlator = new EventCorrelator();
     let names = 0;
     const record = (what: Occurrence, now: number) => correlator.record(what, now, () => `e${(names += 1)}`);
     expect(record(left, 0)).to.deep.equal({ kind: "create", name: "e1" });
@@ -149,7 +149,7 @@ describe("events", () => {
   });
 
   it("are rate-limited per object", () => {
-    const correlator = new EventBook();
+    const correlator = new EventCorrelator();
     const kinds = Array.from({ length: 40 }, (_, index) =>
       correlator.record({ ...left, reason: `R${index}` }, 0, () => "e"),
     ).map(({ kind }) => kind);

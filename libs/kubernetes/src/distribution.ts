@@ -16,7 +16,7 @@ export interface NetworkPlan {
 }
 
 /** The node's name and network settings. All of them are derived from its node admission record. */
-export interface MachinePlacement {
+export interface BasePlacement {
   /** Kubernetes node name, `n-xxxxxxxxxx`. */
   readonly nodeName: string;
   /** The node's index in the cluster, 1 or more. */
@@ -30,7 +30,7 @@ export interface MachinePlacement {
   readonly addressPlan: NetworkPlan;
 }
 
-export interface NodePlacement extends MachinePlacement {
+export interface NodePlacement extends BasePlacement {
   /** The local balancer's initial servers. May be empty on the node that initializes the cluster. */
   readonly servers: readonly ServerAddress[];
 }
@@ -57,7 +57,7 @@ export interface JoinWorkerRequest extends NodePlacement {
 }
 
 /** An unresponsive etcd member, as identified when its removal was decided. */
-export interface LostMember {
+export interface FailedMember {
   readonly nodeName: string;
   /** See {@link EtcdMemberStatus.id}. */
   readonly memberId: string;
@@ -185,7 +185,7 @@ export interface Distribution {
    * Removes a failed server like {@link removeMember}, unless it has come back since the decision, however old the decision is.
    * In that case it returns false.
    */
-  bury(lost: LostMember, signal: AbortSignal): Promise<boolean>;
+  bury(lost: FailedMember, signal: AbortSignal): Promise<boolean>;
   /** On a ready server: removes another node's etcd member, but keeps its Node and pods. */
   removeVoter(nodeName: string, signal: AbortSignal): Promise<void>;
   /**

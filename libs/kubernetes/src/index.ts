@@ -12,7 +12,7 @@ export type {
   KubernetesStatus,
   KubernetesVersions,
   NetworkPlan,
-  LostMember,
+  FailedMember,
   NodePlacement,
   OpenPorts,
   ReadmissionRequest,
@@ -28,6 +28,7 @@ export { NoDistributionError, type DistributionName } from "./plan/choice.ts";
 export { upstreamNameservers } from "./plan/nameservers.ts";
 export { withNodeDns, type NodeDns } from "./render/corefile.ts";
 export { withApiName } from "./render/hosts.ts";
-export { patientPods, PATIENCE_VARIABLE } from "./render/patient-pods.ts";
+export { scalePodTimeouts, PATIENCE_VARIABLE } from "./render/scale-pod-timeouts.ts";
 export { K3S_UNITS } from "./k3s-settings.ts";
 export { API_URL, LABELS_OF_SERVERS, PATHS, UNITS } from "./settings.ts";
+export * from "./deprecated.ts";

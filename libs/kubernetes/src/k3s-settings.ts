@@ -1,4 +1,4 @@
-import { STATE_FOLDER } from "./settings.ts";
+import { STATE_DIRECTORY } from "./settings.ts";
 
 /** Names, versions and paths for k3s. k3s's own are documented on docs.k3s.io; the rest belong to this driver. */
 
@@ -6,7 +6,7 @@ import { STATE_FOLDER } from "./settings.ts";
 export const K3S_VERSION = "v1.34.9+k3s1";
 
 const DATA = "/var/lib/rancher/k3s";
-const DRIVER_STATE = `${STATE_FOLDER}/k3s`;
+const DRIVER_STATE = `${STATE_DIRECTORY}/k3s`;
 
 export const K3S = {
   program: "/usr/bin/k3s",

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { MachinePlacement, ServerAddress } from "./distribution.ts";
+import type { BasePlacement, ServerAddress } from "./distribution.ts";
 
 const StoredServer = z.object({
   nodeName: z.string().min(1),
@@ -20,4 +20,4 @@ export const StoredPlacement = z.object({
   podNetwork: z.cidrv4(),
   meshMtu: z.int().min(576),
   addressPlan: z.object({ mesh: z.cidrv4(), pods: z.cidrv4(), services: z.cidrv4() }),
-}) satisfies z.ZodType<MachinePlacement>;
+}) satisfies z.ZodType<BasePlacement>;

@@ -15,20 +15,20 @@ export const CLUSTER_DOMAIN = "cluster.local";
 export const CRI_SOCKET = "unix:///run/containerd/containerd.sock";
 
 /** Holds the files that the driver renders for this node. */
-export const STATE_FOLDER = "/var/lib/cluster-os/kubernetes";
+export const STATE_DIRECTORY = "/var/lib/cluster-os/kubernetes";
 /** Holds configuration files with secrets, in memory and only for the duration of one operation. */
-export const RUN_FOLDER = "/run/cluster-os/kubeadm";
+export const RUN_DIRECTORY = "/run/cluster-os/kubeadm";
 export const PATHS = {
-  containerdConfig: `${STATE_FOLDER}/containerd.toml`,
-  balancerConfig: `${STATE_FOLDER}/haproxy.cfg`,
-  balancerScript: `${STATE_FOLDER}/haproxy.lua`,
+  containerdConfig: `${STATE_DIRECTORY}/containerd.toml`,
+  balancerConfig: `${STATE_DIRECTORY}/haproxy.cfg`,
+  balancerScript: `${STATE_DIRECTORY}/haproxy.lua`,
   /** The running balancer's runtime API socket. */
   balancerSocket: "/run/cluster-os-balancer/haproxy.sock",
-  placement: `${STATE_FOLDER}/placement.json`,
-  servers: `${STATE_FOLDER}/servers.json`,
+  placement: `${STATE_DIRECTORY}/placement.json`,
+  servers: `${STATE_DIRECTORY}/servers.json`,
   /** Read by the kubelet's unit. */
-  kubeletEnvironment: `${STATE_FOLDER}/kubelet.env`,
-  patches: `${STATE_FOLDER}/patches`,
+  kubeletEnvironment: `${STATE_DIRECTORY}/kubelet.env`,
+  patches: `${STATE_DIRECTORY}/patches`,
   /** Written by node-agent: what the kubelet withholds from pods. */
   jobReservation: "/var/lib/cluster-os/kubelet.conf.d/50-slurm-jobs.conf",
   logs: "/var/log/cluster-os",
@@ -56,7 +56,7 @@ export const PATHS = {
 } as const;
 
 /** The archive of former control-plane state, with one directory per event. It is for administrators and is never read back. */
-export const SET_ASIDE_FOLDER = "/var/lib/cluster-os/set-aside";
+export const ARCHIVE_DIRECTORY = "/var/lib/cluster-os/set-aside";
 
 /** The systemd units that the driver manages. */
 export const UNITS = {

@@ -4,7 +4,7 @@ import { balancedServers, serverArguments } from "../src/render/haproxy.ts";
 import { nodeName, server } from "./fixtures.ts";
 
 const running = (backend: "alone" | "several", index: number, isOut = false): RunningServer => ({
-  ...{ backend, name: nodeName(index), address: `10.86.0.${index}`, isOut },
+  ...{ backend, name: nodeName(index), address: `10.86.0.${index}`, isDisabled: isOut },
 });
 const [a, b, c] = [1, 2, 3].map(nodeName);
 const isNew = (id: string): string => `set server ${id} health down`;

@@ -10,7 +10,7 @@ import { execa } from "execa";
 import { Balancer } from "../src/drivers/balancer/balancer.ts";
 import { CHECKS_MS } from "../src/render/haproxy.ts";
 import { API_SERVER_PORT, BALANCER_PORT, PATHS } from "../src/settings.ts";
-import { BalancerMachine } from "./balancer-machine.ts";
+import { BalancerHost } from "./balancer-host.ts";
 import { nodeName } from "./fixtures.ts";
 
 const { signal } = new AbortController();
@@ -32,7 +32,7 @@ describe("a real haproxy in front of API servers", function () {
   let root: string;
   /** The nodes' Debian root tree, if it was built. */
   let tree: string | undefined;
-  let host: BalancerMachine;
+  let host: BalancerHost;
   let balancer: Balancer;
   const servers = new Map<number, ServerProcess>();
   const connections: Connection[] = [];
@@ -55,7 +55,7 @@ describe("a real haproxy in front of API servers", function () {
   });
 
   beforeEach(async () => {
-    host = new BalancerMachine(root, addressOf(9), tree);
+    host = new BalancerHost(root, addressOf(9), tree);
     await Promise.all([1, 2, 3].map(startServer));
     balancer = new Balancer(host);
   });
@@ -90,7 +90,7 @@ describe("a real haproxy in front of API servers", function () {
   }
 
   const configure = (...indexes: readonly number[]): Promise<void> =>
-    balancer.point(
+    balancer.configure(
       {
         meshAddress: addressOf(9),
         podNetwork: `${NET}.128/25`,

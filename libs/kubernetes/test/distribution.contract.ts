@@ -4,7 +4,7 @@ import type { Distribution, KubernetesStatus, NodePlacement } from "../src/index
 /** The nodes on which a distribution is tested. */
 export interface DistributionFixture {
   /** Returns the distribution of the node with this index, 1 or more. */
-  machine(index: number): Distribution;
+  node(index: number): Distribution;
   placement(index: number, servers: readonly number[]): NodePlacement;
   /** Powers the node off permanently. */
   kill(index: number): Promise<void>;
@@ -17,25 +17,25 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
     let fixture: DistributionFixture;
     beforeEach(async () => void (fixture = await open()));
 
-    const status = (index: number): Promise<KubernetesStatus> => fixture.machine(index).status(signal);
+    const status = (index: number): Promise<KubernetesStatus> => fixture.node(index).status(signal);
     const voters = async (index: number): Promise<readonly string[]> =>
       (await status(index)).etcdMembers.filter(({ isLearner }) => !isLearner).map((member) => member.name);
     const nodeNames = (...indexes: readonly number[]): readonly string[] =>
       indexes.map((index) => fixture.placement(index, []).nodeName);
 
     async function join(index: number, role: "server" | "worker", servers: readonly number[]): Promise<void> {
-      const credentials = await fixture.machine(servers[0] as number).credentials(role, signal);
+      const credentials = await fixture.node(servers[0] as number).credentials(role, signal);
       const request = { ...fixture.placement(index, servers), credentials };
-      if (role === "server") await fixture.machine(index).joinServer(request, signal);
-      else await fixture.machine(index).joinWorker(request, signal);
+      if (role === "server") await fixture.node(index).joinServer(request, signal);
+      else await fixture.node(index).joinWorker(request, signal);
     }
 
     async function threeServers(): Promise<void> {
-      await fixture.machine(1).initServer(fixture.placement(1, []), signal);
+      await fixture.node(1).initServer(fixture.placement(1, []), signal);
       await join(2, "server", [1]);
       await join(3, "server", [1, 2]);
       for (const index of [1, 2, 3])
-        await fixture.machine(index).setServers(fixture.placement(index, [1, 2, 3]));
+        await fixture.node(index).setServers(fixture.placement(index, [1, 2, 3]));
     }
 
     it("has no role at first", async () => {
@@ -51,7 +51,7 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
 
     it("gives a worker no server credentials", async () => {
       await threeServers();
-      const credentials = await fixture.machine(2).credentials("worker", signal);
+      const credentials = await fixture.node(2).credentials("worker", signal);
       expect(credentials).to.have.all.keys("distribution", "role", "token", "caCertificate");
       await join(4, "worker", [1, 2, 3]);
       expect(await status(4)).to.include({ kind: "worker", kubeletActive: true, apiReady: true });
@@ -59,20 +59,20 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
     });
 
     it("issues a new worker token for every join", async () => {
-      await fixture.machine(1).initServer(fixture.placement(1, []), signal);
-      const first = await fixture.machine(1).credentials("worker", signal);
-      const second = await fixture.machine(1).credentials("worker", signal);
+      await fixture.node(1).initServer(fixture.placement(1, []), signal);
+      const first = await fixture.node(1).credentials("worker", signal);
+      const second = await fixture.node(1).credentials("worker", signal);
       expect(second).to.not.deep.equal(first);
       expect({ ...second, token: "" }).to.deep.equal({ ...first, token: "" });
     });
 
     it("rejects credentials of another distribution, and explains the fix", async () => {
       await threeServers();
-      const credentials = await fixture.machine(1).credentials("worker", signal);
+      const credentials = await fixture.node(1).credentials("worker", signal);
       const other = credentials.distribution === "k3s" ? "kubeadm" : "k3s";
       const request = { ...fixture.placement(4, [1]), credentials: { ...credentials, distribution: other } };
       const failure = await fixture
-        .machine(4)
+        .node(4)
         .joinWorker(request as typeof request & { credentials: typeof credentials }, signal)
         .catch((error: unknown) => error);
       expect(failure).to.be.instanceOf(Error).with.property("message").that.includes(`kubernetes: ${other}`);
@@ -80,10 +80,10 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
 
     it("rejects a server join with worker credentials", async () => {
       await threeServers();
-      const credentials = await fixture.machine(1).credentials("worker", signal);
+      const credentials = await fixture.node(1).credentials("worker", signal);
       const request = { ...fixture.placement(4, [1, 2, 3]), credentials };
       const failure = await fixture
-        .machine(4)
+        .node(4)
         .joinServer(request, signal)
         .catch((error: unknown) => error);
       expect(failure).to.be.instanceOf(Error).with.property("name", "KubernetesError");
@@ -92,24 +92,24 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
     it("promotes a worker and demotes it again", async () => {
       await threeServers();
       await join(4, "worker", [1, 2, 3]);
-      const credentials = await fixture.machine(1).credentials("server", signal);
-      await fixture.machine(4).promote({ ...fixture.placement(4, [1, 2, 3]), credentials }, signal);
+      const credentials = await fixture.node(1).credentials("server", signal);
+      await fixture.node(4).promote({ ...fixture.placement(4, [1, 2, 3]), credentials }, signal);
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3, 4));
-      await fixture.machine(4).demote(signal);
+      await fixture.node(4).demote(signal);
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3));
       expect(await status(4)).to.include({ kind: "worker", kubeletActive: true, apiReady: true });
     });
 
     it("demotes the leader, but not the last server", async () => {
-      await fixture.machine(1).initServer(fixture.placement(1, []), signal);
+      await fixture.node(1).initServer(fixture.placement(1, []), signal);
       const failure = await fixture
-        .machine(1)
+        .node(1)
         .demote(signal)
         .catch((error: unknown) => error);
       expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("no other server");
       await join(2, "server", [1]);
-      await fixture.machine(1).setServers(fixture.placement(1, [1, 2]));
-      await fixture.machine(1).demote(signal);
+      await fixture.node(1).setServers(fixture.placement(1, [1, 2]));
+      await fixture.node(1).demote(signal);
       expect(await voters(2)).to.have.members(nodeNames(2));
       expect((await status(2)).leader).to.equal(nodeNames(2)[0]);
     });
@@ -117,10 +117,10 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
     it("replaces a permanently failed server", async () => {
       await threeServers();
       await fixture.kill(3);
-      for (const index of [1, 2]) await fixture.machine(index).setServers(fixture.placement(index, [1, 2]));
+      for (const index of [1, 2]) await fixture.node(index).setServers(fixture.placement(index, [1, 2]));
       const name3 = nodeNames(3)[0] as string;
-      await fixture.machine(1).removeMember(name3, signal);
-      await fixture.machine(1).removeMember(name3, signal);
+      await fixture.node(1).removeMember(name3, signal);
+      await fixture.node(1).removeMember(name3, signal);
       await join(4, "server", [1, 2]);
       expect(await voters(2)).to.have.members(nodeNames(1, 2, 4));
     });
@@ -133,51 +133,51 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
         return { nodeName: name3, memberId: etcdMembers.find(({ name }) => name === name3)?.id ?? "" };
       };
       const decided = await failedMember();
-      expect(await fixture.machine(1).bury(decided, signal), "it responds").to.equal(false);
-      await fixture.machine(2).removeMember(name3, signal);
-      await fixture.machine(3).reset(signal);
+      expect(await fixture.node(1).bury(decided, signal), "it responds").to.equal(false);
+      await fixture.node(2).removeMember(name3, signal);
+      await fixture.node(3).reset(signal);
       await join(3, "server", [1, 2]);
-      expect(await fixture.machine(1).bury(decided, signal), "it joined again").to.equal(false);
+      expect(await fixture.node(1).bury(decided, signal), "it joined again").to.equal(false);
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3));
       const again = await failedMember();
       await fixture.kill(3);
-      expect(await fixture.machine(1).bury(again, signal), "it has failed").to.equal(true);
-      expect(await fixture.machine(1).bury(again, signal), "it is already removed").to.equal(false);
+      expect(await fixture.node(1).bury(again, signal), "it has failed").to.equal(true);
+      expect(await fixture.node(1).bury(again, signal), "it is already removed").to.equal(false);
       expect(await voters(1)).to.have.members(nodeNames(1, 2));
     });
 
     it("removes a voter and keeps its Node", async () => {
       await threeServers();
       await join(4, "worker", [1, 2, 3]);
-      const credentials = await fixture.machine(1).credentials("server", signal);
-      await fixture.machine(4).promote({ ...fixture.placement(4, [1, 2, 3]), credentials }, signal);
+      const credentials = await fixture.node(1).credentials("server", signal);
+      await fixture.node(4).promote({ ...fixture.placement(4, [1, 2, 3]), credentials }, signal);
       const name4 = nodeNames(4)[0] as string;
-      await fixture.machine(1).removeVoter(name4, signal);
-      await fixture.machine(1).removeVoter(name4, signal);
+      await fixture.node(1).removeVoter(name4, signal);
+      await fixture.node(1).removeVoter(name4, signal);
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3));
     });
 
     it("archives a removed server's state, and can promote it again", async () => {
       await threeServers();
-      await fixture.machine(1).removeVoter(nodeNames(3)[0] as string, signal);
-      await fixture.machine(3).setAside(signal);
-      await fixture.machine(3).setAside(signal);
+      await fixture.node(1).removeVoter(nodeNames(3)[0] as string, signal);
+      await fixture.node(3).setAside(signal);
+      await fixture.node(3).setAside(signal);
       const { kind } = await status(3);
       expect(kind).to.be.oneOf(["worker", "none"]);
       expect(await voters(1)).to.have.members(nodeNames(1, 2));
-      const credentials = await fixture.machine(1).credentials("server", signal);
+      const credentials = await fixture.node(1).credentials("server", signal);
       const request = { ...fixture.placement(3, [1, 2]), credentials };
-      if (kind === "worker") await fixture.machine(3).promote(request, signal);
-      else await fixture.machine(3).joinServer(request, signal);
+      if (kind === "worker") await fixture.node(3).promote(request, signal);
+      else await fixture.node(3).joinServer(request, signal);
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3));
     });
 
     it("withdraws its etcd member before a reset", async () => {
       await threeServers();
       const { servers } = fixture.placement(3, [1, 2, 3]);
-      await fixture.machine(3).withdraw(servers, signal);
-      await fixture.machine(3).withdraw(servers, signal);
-      await fixture.machine(3).reset(signal);
+      await fixture.node(3).withdraw(servers, signal);
+      await fixture.node(3).withdraw(servers, signal);
+      await fixture.node(3).reset(signal);
       expect(await voters(1)).to.have.members(nodeNames(1, 2));
     });
 
@@ -186,7 +186,7 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       await fixture.kill(1);
       await fixture.kill(2);
       const failure = await fixture
-        .machine(3)
+        .node(3)
         .withdraw(fixture.placement(3, [1, 2, 3]).servers, signal)
         .catch((error: unknown) => error);
       expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("its data is kept");
@@ -197,7 +197,7 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
       await threeServers();
       await fixture.kill(1);
       const failure = await fixture
-        .machine(3)
+        .node(3)
         .withdraw(fixture.placement(3, [1, 2, 3]).servers, signal)
         .catch((error: unknown) => error);
       expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("no quorum without it");
@@ -206,30 +206,30 @@ export function describeDistribution(name: string, open: () => Promise<Distribut
 
     it("does nothing on withdraw if the node is not an etcd member", async () => {
       const { servers } = fixture.placement(4, [1, 2, 3]);
-      await fixture.machine(4).withdraw(servers, signal);
+      await fixture.node(4).withdraw(servers, signal);
       await threeServers();
       await join(4, "worker", [1, 2, 3]);
-      await fixture.machine(4).withdraw(servers, signal);
+      await fixture.node(4).withdraw(servers, signal);
       expect(await voters(1)).to.have.members(nodeNames(1, 2, 3));
     });
 
     it("can be initialized again after a reset", async () => {
-      await fixture.machine(1).initServer(fixture.placement(1, []), signal);
-      await fixture.machine(1).reset(signal);
+      await fixture.node(1).initServer(fixture.placement(1, []), signal);
+      await fixture.node(1).reset(signal);
       expect(await status(1)).to.include({ kind: "none", kubeletActive: false });
-      await fixture.machine(1).reset(signal);
-      await fixture.machine(1).initServer(fixture.placement(1, []), signal);
+      await fixture.node(1).reset(signal);
+      await fixture.node(1).initServer(fixture.placement(1, []), signal);
       expect(await status(1)).to.include({ kind: "server", apiReady: true });
     });
 
     it("resumes its existing role, and fails without one", async () => {
       const failure = await fixture
-        .machine(1)
+        .node(1)
         .resume(fixture.placement(1, []), signal)
         .catch((error: unknown) => error);
       expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("nothing to resume");
-      await fixture.machine(1).initServer(fixture.placement(1, []), signal);
-      await fixture.machine(1).resume(fixture.placement(1, [1]), signal);
+      await fixture.node(1).initServer(fixture.placement(1, []), signal);
+      await fixture.node(1).resume(fixture.placement(1, [1]), signal);
       expect(await status(1)).to.include({ kind: "server", kubeletActive: true });
     });
   });

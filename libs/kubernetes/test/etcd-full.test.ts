@@ -6,10 +6,10 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube } from "@cluster-os/tools/api-server";
 import { expect } from "chai";
 import { Etcd, KUBEADM_ETCD } from "../src/drivers/etcd/etcd.ts";
-import { makeRoom } from "../src/drivers/etcd/make-room.ts";
-import { hasRoom, isWell, MemberStatus, membersOutOfRoom } from "../src/plan/etcd.ts";
+import { reclaimSpace } from "../src/drivers/etcd/reclaim-space.ts";
+import { hasFreeSpace, isMemberHealthy, MemberStatus, membersOutOfSpace } from "../src/plan/etcd.ts";
 import { freePorts } from "./free-ports.ts";
-import { ask, startEtcd, type EtcdProcess } from "./loopback-host.ts";
+import { callEtcd, startEtcd, type EtcdProcess } from "./loopback-host.ts";
 
 const { signal } = new AbortController();
 
@@ -40,8 +40,8 @@ describe("the health of etcd's members", () => {
   ];
   for (const { name, errors, isWell: isHealthy, outOfRoom } of cases) {
     it(`${name} is ${isHealthy ? "healthy" : "unhealthy"}`, () => {
-      expect(isWell(status(...errors))).to.equal(isHealthy);
-      expect(membersOutOfRoom(status(...errors))).to.deep.equal(outOfRoom);
+      expect(isMemberHealthy(status(...errors))).to.equal(isHealthy);
+      expect(membersOutOfSpace(status(...errors))).to.deep.equal(outOfRoom);
     });
   }
 });
@@ -95,7 +95,10 @@ describe("a real three-member etcd that is full", function () {
   /** Writes a value of this size, and returns etcd's error message, or undefined on success. */
   async function write(key: string, kilobytes: number): Promise<unknown> {
     const value = Buffer.alloc(kilobytes * 1024, key).toString("base64");
-    const { message } = await ask((members[0] as EtcdProcess).client, "kv/put", { key: btoa(key), value });
+    const { message } = await callEtcd((members[0] as EtcdProcess).client, "kv/put", {
+      key: btoa(key),
+      value,
+    });
     return message;
   }
 
@@ -107,7 +110,7 @@ describe("a real three-member etcd that is full", function () {
   }
 
   const reclaimOnAllServers = async (): Promise<void> => {
-    for (const server of servers) await makeRoom(server, silentLogger, signal);
+    for (const server of servers) await reclaimSpace(server, silentLogger, signal);
   };
 
   /** Reclaims space on each server again before the write, because members compact asynchronously. */
@@ -122,7 +125,7 @@ describe("a real three-member etcd that is full", function () {
       // Members apply the alarm asynchronously, and a second member may be full by then.
       const reportsAlarm = async (): Promise<boolean> => {
         const status = await server.status(signal);
-        return status !== undefined && isWell(status) && membersOutOfRoom(status).length > 0;
+        return status !== undefined && isMemberHealthy(status) && membersOutOfSpace(status).length > 0;
       };
       await waitFor(reportsAlarm, { what: "the alarm", timeoutMs: 60_000 });
     }
@@ -132,7 +135,7 @@ describe("a real three-member etcd that is full", function () {
     await waitFor(isWritable, { what: "a write", timeoutMs: 60_000 });
     for (const server of servers) {
       const status = await server.status(signal);
-      expect(status && hasRoom(status) && membersOutOfRoom(status)).to.deep.equal([]);
+      expect(status && hasFreeSpace(status) && membersOutOfSpace(status)).to.deep.equal([]);
     }
   });
 
@@ -146,7 +149,7 @@ describe("a real three-member etcd that is full", function () {
     // The first fill may include old revisions.
     await waitFor(isFullOfKeys, { what: "nothing left to free", timeoutMs: 60_000 });
     const all = { key: btoa("key "), range_end: btoa("key!") };
-    await ask((members[0] as EtcdProcess).client, "kv/deleterange", all);
+    await callEtcd((members[0] as EtcdProcess).client, "kv/deleterange", all);
     await waitFor(isWritable, { what: "a write", timeoutMs: 60_000 });
   });
 });

@@ -26,7 +26,7 @@ export interface FakeNode {
 
 /** The Kubernetes API and etcd that fake hosts share. Only the calls that the driver makes are implemented. */
 export class FakeCluster {
-  readonly machines = new Map<string, FakeNode>();
+  readonly hosts = new Map<string, FakeNode>();
   /** Address by node name. */
   readonly nodes = new Map<string, string>();
   /** Nodes whose kubelet reports. */
@@ -50,13 +50,13 @@ export class FakeCluster {
   leader = "";
   #nextId = 1;
 
-  found(host: FakeNode): void {
+  bootstrap(host: FakeNode): void {
     this.members = [this.#member(host.address, host.memberName)];
     this.leader = this.members[0]?.ID ?? "";
   }
 
   /** Adds a learner that has not started yet. */
-  announce(host: FakeNode): void {
+  addLearner(host: FakeNode): void {
     if (this.members.some(({ isLearner }) => isLearner)) throw new Error("too many learner members");
     this.members.push(this.#member(host.address));
   }
@@ -68,21 +68,21 @@ export class FakeCluster {
     member.clientURLs = [`https://${host.address}:2379`];
   }
 
-  answer(from: FakeNode, request: HttpsRequest): HttpsResponse {
+  handle(from: FakeNode, request: HttpsRequest): HttpsResponse {
     const { hostname, port, pathname, searchParams } = new URL(request.url);
     const body = (request.body === undefined ? {} : JSON.parse(request.body)) as Record<string, unknown>;
     if (port !== "6443" && port !== "7443") {
-      const host = hostname === "127.0.0.1" ? from : this.machines.get(hostname);
+      const host = hostname === "127.0.0.1" ? from : this.hosts.get(hostname);
       if (!host?.hasEtcd || host.etcdPort !== port) throw new Error("connection refused");
       return this.#etcd(host, pathname, body);
     }
-    const isReachable = port === "6443" ? this.machines.get(hostname)?.isServing : this.#isAnyServing();
+    const isReachable = port === "6443" ? this.hosts.get(hostname)?.isServing : this.#isAnyServing();
     if (!isReachable) throw new Error("connection refused");
     return this.#api(request.method, pathname, searchParams, body);
   }
 
   #isAnyServing(): boolean {
-    return [...this.machines.values()].some((host) => host.isServing);
+    return [...this.hosts.values()].some((host) => host.isServing);
   }
 
   #member(address: string, name?: string): Member {

@@ -72,7 +72,7 @@ export function resetFakeK3s(
     cluster.nodes.clear();
     for (const [name, address] of nodes) cluster.nodes.set(name, address);
   } else if (existsSync(join(root, RESET_FLAG))) throw new Error("cluster-reset was already performed");
-  cluster.found(node);
+  cluster.bootstrap(node);
   write(root, ETCD_DATA, node.memberName);
   write(root, RESET_FLAG, "");
 }
@@ -102,7 +102,7 @@ function startServer(node: FakeK3sNode, root: string, cluster: FakeCluster, conf
   if (config["cluster-init"] === true && !hasData) {
     if (token.startsWith("K10")) throw new Error("the token names an authority that does not exist yet");
     serverTokens.set(cluster, token);
-    cluster.found(node);
+    cluster.bootstrap(node);
   } else {
     if (token !== `${prefix()}server:${serverTokens.get(cluster)}`) throw new Error("not authorized");
     if (!hasData) joinEtcd(node, cluster);
@@ -137,7 +137,7 @@ function startServer(node: FakeK3sNode, root: string, cluster: FakeCluster, conf
 /** Joins etcd as k3s does: the member is added as a learner, started, and promoted by the leader. */
 function joinEtcd(node: FakeK3sNode, cluster: FakeCluster): void {
   if (!node.reachesServer()) throw new Error("failed to get CA certs");
-  cluster.announce(node);
+  cluster.addLearner(node);
   cluster.started(node);
   for (const member of cluster.members) delete member.isLearner;
 }

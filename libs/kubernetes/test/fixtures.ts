@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { KubeadmServerCredentials } from "../src/credentials.ts";
 import type { NodePlacement, ServerAddress } from "../src/index.ts";
-import type { MachineFacts } from "../src/machine.ts";
+import type { HostFacts } from "../src/host-facts.ts";
 
 export const server = (index: number): ServerAddress => ({
   nodeName: nodeName(index),
@@ -23,7 +23,7 @@ export function placement(index: number, servers: readonly number[] = []): NodeP
   };
 }
 
-export const realMachine: MachineFacts = {
+export const realHostFacts: HostFacts = {
   cgroupVersion: 2,
   canLowerOomScore: true,
   hasAppArmor: true,
@@ -32,7 +32,7 @@ export const realMachine: MachineFacts = {
 };
 
 /** A lab machine: cgroup v1, few capabilities and no external network. */
-export const labMachine: MachineFacts = {
+export const labHostFacts: HostFacts = {
   cgroupVersion: 1,
   canLowerOomScore: false,
   hasAppArmor: false,
@@ -45,12 +45,12 @@ export const labMachine: MachineFacts = {
 export const NOW = Date.UTC(2026, 10, 21);
 
 /** Returns a PEM certificate that is valid from the start of 2026 until `day`. */
-export function certificateEnding(day: "2026-11-20" | "2026-12-30" | "2027-03-01" | "2027-11-21"): string {
+export function certificateExpiring(day: "2026-11-20" | "2026-12-30" | "2027-03-01" | "2027-11-21"): string {
   return readFileSync(join(import.meta.dirname, `data/certificates/ends-${day}.crt`), "utf8");
 }
 
 /** A certificate that expires one year after {@link NOW}, like a newly issued one. */
-export const NEW_CERTIFICATE = certificateEnding("2027-11-21");
+export const NEW_CERTIFICATE = certificateExpiring("2027-11-21");
 
 export const CA_CERTIFICATE = "-----BEGIN CERTIFICATE-----\nMIIfake\n-----END CERTIFICATE-----\n";
 

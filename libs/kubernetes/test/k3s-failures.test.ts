@@ -1,8 +1,8 @@
 import { expect } from "chai";
 import { K3S } from "../src/k3s-settings.ts";
 import { PATHS } from "../src/settings.ts";
-import { certificateEnding, nodeName, placement } from "./fixtures.ts";
-import { discardMachines, failureOf, setUp, type SetUp } from "./k3s-machines.ts";
+import { certificateExpiring, nodeName, placement } from "./fixtures.ts";
+import { discardHosts, failureOf, setUp, type SetUp } from "./k3s-hosts.ts";
 
 const { signal } = new AbortController();
 const KUBELET_CERTIFICATE = `${K3S.agent}/client-kubelet.crt`;
@@ -35,7 +35,7 @@ async function form(): Promise<void> {
     if (path.includes("bootstrap-token")) cluster.objects.delete(path);
 }
 
-after(discardMachines);
+after(discardHosts);
 
 describe("k3s after a power cut", () => {
   beforeEach(form);
@@ -65,7 +65,7 @@ describe("k3s after a power cut", () => {
   });
 
   it("copies the administrator's certificate that k3s renewed at its start", async () => {
-    const renewed = certificateEnding("2027-03-01");
+    const renewed = certificateExpiring("2027-03-01");
     const encoded = Buffer.from(renewed).toString("base64");
     await reboot(1);
     const kubeconfig = (await host(1).readFile(K3S.kubeconfig)) ?? "";
@@ -85,7 +85,7 @@ describe("a k3s worker", () => {
   for (const [what, lockOut] of [
     [
       "certificate has expired",
-      () => host(WORKER).writeFile(KUBELET_CERTIFICATE, certificateEnding("2026-11-20"), 0o600),
+      () => host(WORKER).writeFile(KUBELET_CERTIFICATE, certificateExpiring("2026-11-20"), 0o600),
     ],
     ["Node was deleted", () => on(1).removeMember(nodeName(WORKER), signal)],
   ] as const) {
@@ -113,7 +113,7 @@ describe("a k3s worker", () => {
   });
 
   it("waits for its agent before it checks a renewal", async () => {
-    await host(WORKER).writeFile(KUBELET_CERTIFICATE, certificateEnding("2027-03-01"), 0o600);
+    await host(WORKER).writeFile(KUBELET_CERTIFICATE, certificateExpiring("2027-03-01"), 0o600);
     host(WORKER).refusals = 1;
     await on(WORKER).renewCertificates(signal);
     expect(await on(WORKER).certificates()).to.equal("current");

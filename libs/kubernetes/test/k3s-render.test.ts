@@ -7,7 +7,7 @@ import {
   renderResolvConf,
   renderServerConfig,
 } from "../src/render/k3s.ts";
-import { labMachine, placement, realMachine } from "./fixtures.ts";
+import { labHostFacts, placement, realHostFacts } from "./fixtures.ts";
 import { expectGolden } from "./golden.ts";
 import { DOCUMENTED } from "./k3s-documented.ts";
 
@@ -18,9 +18,9 @@ describe("a node's k3s files", () => {
     { name: "k3s/server-found.yaml", render: () => renderServerConfig(placement(1), "found") },
     { name: "k3s/server-join.yaml", render: () => renderServerConfig(placement(2, [1]), "join") },
     { name: "k3s/agent.yaml", render: () => renderAgentConfig(placement(4, [1, 2])) },
-    { name: "k3s/kubelet-real.conf", render: () => renderKubeletDropIn(placement(2), realMachine) },
-    { name: "k3s/kubelet-lab.conf", render: () => renderKubeletDropIn(placement(2), labMachine) },
-    { name: "k3s/resolv.conf", render: () => renderResolvConf(realMachine) },
+    { name: "k3s/kubelet-real.conf", render: () => renderKubeletDropIn(placement(2), realHostFacts) },
+    { name: "k3s/kubelet-lab.conf", render: () => renderKubeletDropIn(placement(2), labHostFacts) },
+    { name: "k3s/resolv.conf", render: () => renderResolvConf(realHostFacts) },
   ];
   for (const { name, render } of files) it(name, () => expectGolden(name, render()));
 });
@@ -112,6 +112,6 @@ describe("the k3s configuration", () => {
   });
 
   it("lists no public name server if the host has none", () => {
-    expect(renderResolvConf(labMachine)).to.equal("");
+    expect(renderResolvConf(labHostFacts)).to.equal("");
   });
 });

@@ -3,30 +3,30 @@ import { parse } from "yaml";
 import { K3S, K3S_SERVER_LABELS } from "../src/k3s-settings.ts";
 import { API_URL, PATHS } from "../src/settings.ts";
 import { describeDistribution } from "./distribution.contract.ts";
-import type { FakeK3sMachine } from "./fake-k3s-machine.ts";
-import { certificateEnding, nodeName, placement, server } from "./fixtures.ts";
+import type { FakeK3sHost } from "./fake-k3s-host.ts";
+import { certificateExpiring, nodeName, placement, server } from "./fixtures.ts";
 import { expectGolden } from "./golden.ts";
-import { discardMachines, failureOf, setUp } from "./k3s-machines.ts";
+import { discardHosts, failureOf, setUp } from "./k3s-hosts.ts";
 
 const { signal } = new AbortController();
 
-after(discardMachines);
+after(discardHosts);
 
 describeDistribution("k3s on hosts with a fake k3s", () => {
   const { cluster, host, on } = setUp([1, 2, 3, 4]);
   return Promise.resolve({
-    machine: on,
+    node: on,
     placement,
     kill: async (index: number) => {
       host(index).discard();
-      cluster.machines.delete(server(index).address);
+      cluster.hosts.delete(server(index).address);
     },
   });
 });
 
 describe("the steps of the k3s driver", () => {
   /** Returns the driver's steps on one host during `operation`, as text. */
-  async function traceOf(node: FakeK3sMachine, operation: () => Promise<unknown>): Promise<string> {
+  async function traceOf(node: FakeK3sHost, operation: () => Promise<unknown>): Promise<string> {
     node.trace.length = 0;
     await operation();
     return `${node.trace.join("\n")}\n`;
@@ -176,7 +176,7 @@ describe("certificates of k3s", () => {
       [2, `${K3S.agent}/client-kubelet.crt`],
     ] as const) {
       expect(await on(index).certificates()).to.equal("current");
-      await host(index).writeFile(file, certificateEnding("2027-03-01"), 0o600);
+      await host(index).writeFile(file, certificateExpiring("2027-03-01"), 0o600);
       expect(await on(index).certificates()).to.equal("due");
       await on(index).renewCertificates(signal);
       expect(await on(index).certificates()).to.equal("current");

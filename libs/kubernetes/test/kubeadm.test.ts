@@ -2,11 +2,11 @@ import { seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { kubeadmDistribution } from "../src/drivers/index.ts";
 import type { Distribution } from "../src/index.ts";
-import { PATHS, RUN_FOLDER } from "../src/settings.ts";
+import { PATHS, RUN_DIRECTORY } from "../src/settings.ts";
 import { describeDistribution } from "./distribution.contract.ts";
 import { FakeCluster } from "./fake-cluster.ts";
-import { FakeMachine } from "./fake-machine.ts";
-import { certificateEnding, NEW_CERTIFICATE, nodeName, NOW, placement, server } from "./fixtures.ts";
+import { FakeHost } from "./fake-host.ts";
+import { certificateExpiring, NEW_CERTIFICATE, nodeName, NOW, placement, server } from "./fixtures.ts";
 import { expectGolden } from "./golden.ts";
 
 const { signal } = new AbortController();
@@ -14,7 +14,7 @@ const clock = { now: () => 0, wallTime: () => NOW };
 
 interface SetUp {
   readonly cluster: FakeCluster;
-  readonly host: (index: number) => FakeMachine;
+  readonly host: (index: number) => FakeHost;
   readonly on: (index: number) => Distribution;
   /** Returns a new driver, as after a restart of bootstrap. It knows only what is on disk. */
   readonly restarted: (index: number) => Distribution;
@@ -23,9 +23,9 @@ interface SetUp {
 function setUp(indexes: readonly number[]): SetUp {
   const cluster = new FakeCluster();
   const hosts = new Map(
-    indexes.map((index) => [index, new FakeMachine(cluster, nodeName(index), server(index).address)]),
+    indexes.map((index) => [index, new FakeHost(cluster, nodeName(index), server(index).address)]),
   );
-  const host = (index: number): FakeMachine => hosts.get(index) as FakeMachine;
+  const host = (index: number): FakeHost => hosts.get(index) as FakeHost;
   const restarted = (index: number): Distribution =>
     kubeadmDistribution({
       host: host(index),
@@ -41,19 +41,19 @@ function setUp(indexes: readonly number[]): SetUp {
 describeDistribution("kubeadm on fake hosts", () => {
   const { cluster, host, on } = setUp([1, 2, 3, 4]);
   return Promise.resolve({
-    machine: on,
+    node: on,
     placement,
     kill: async (index: number) => {
       host(index).active.clear();
       host(index).files.clear();
-      cluster.machines.delete(server(index).address);
+      cluster.hosts.delete(server(index).address);
     },
   });
 });
 
 describe("the steps of the kubeadm driver", () => {
   /** Returns the driver's steps on one host during `operation`, as text. */
-  async function traceOf(node: FakeMachine, operation: () => Promise<unknown>): Promise<string> {
+  async function traceOf(node: FakeHost, operation: () => Promise<unknown>): Promise<string> {
     node.trace.length = 0;
     await operation();
     return `${node.trace.join("\n")}\n`;
@@ -111,8 +111,8 @@ describe("the steps of the kubeadm driver", () => {
       host(1).files.set(path, manifest(serves ? "false" : "true"));
       await restarted(1).resume(placement(1, [1, 2]), signal);
       expect(host(1).files.get(path), "while it runs").to.equal(manifest(serves ? "false" : "true"));
-      host(1).ended.add("etcd");
-      if (!serves) cluster.machines.delete(server(2).address);
+      host(1).killed.add("etcd");
+      if (!serves) cluster.hosts.delete(server(2).address);
       await restarted(1).resume(placement(1, [1, 2]), signal);
       expect(host(1).files.get(path)).to.equal(manifest(option));
     });
@@ -154,14 +154,14 @@ describe("the steps of the kubeadm driver", () => {
         for (const secret of secrets) expect([file, ...args].join(" ")).to.not.include(secret);
       }
       for (const [path, content] of node.files) {
-        expect(path.startsWith(RUN_FOLDER), path).to.equal(false);
+        expect(path.startsWith(RUN_DIRECTORY), path).to.equal(false);
         if (secrets.some((secret) => content.includes(secret))) {
           expect(path).to.equal(PATHS.secretsEncryption);
           expect(node.modes.get(path)).to.equal(0o600);
         }
       }
       for (const [path, mode] of node.modes)
-        if (path.startsWith(RUN_FOLDER)) expect(mode, path).to.equal(0o600);
+        if (path.startsWith(RUN_DIRECTORY)) expect(mode, path).to.equal(0o600);
     }
   });
 
@@ -194,11 +194,11 @@ describe("a failure of kubeadm", () => {
         "error execution phase preflight: preflight checks failed",
         "",
       ].join("\n");
-    host(1).lastWords = checks("Port-6443]: in use") + checks("Mem]: too little", "Swap]: on");
+    host(1).failureOutput = checks("Port-6443]: in use") + checks("Mem]: too little", "Swap]: on");
     host(1).failing.push("kubeadm init --config");
     const failure = await failureOf(on(1).initServer(placement(1), signal));
     expect(failure.message).to.include("at init: [ERROR Mem]: too little; [ERROR Swap]: on (full log");
-    host(1).lastWords = checks("Mem]: too little") + "error execution phase preflight: unable to ask\n";
+    host(1).failureOutput = checks("Mem]: too little") + "error execution phase preflight: unable to ask\n";
     const later = await failureOf(on(1).initServer(placement(1), signal));
     expect(later.message).to.include("at init: error execution phase preflight: unable to ask (full log");
   });
@@ -216,9 +216,9 @@ describe("a failure of kubeadm", () => {
     const { cluster, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
-    const handle = cluster.answer.bind(cluster);
+    const handle = cluster.handle.bind(cluster);
     let refusals = 2;
-    cluster.answer = (from, request) => {
+    cluster.handle = (from, request) => {
       if (!request.url.endsWith("/v3/cluster/member/add") || refusals === 0) return handle(from, request);
       refusals -= 1;
       return { status: 503, body: '{"code":14,"message":"etcdserver: unhealthy cluster"}' };
@@ -232,9 +232,9 @@ describe("a failure of kubeadm", () => {
     const { cluster, on } = setUp([1, 2]);
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
-    const handle = cluster.answer.bind(cluster);
+    const handle = cluster.handle.bind(cluster);
     let timeouts = 1;
-    cluster.answer = (from, request) => {
+    cluster.handle = (from, request) => {
       const isLabels = request.method === "PATCH" && request.url.endsWith(`/nodes/${nodeName(2)}`);
       if (isLabels && timeouts > 0) {
         timeouts -= 1;
@@ -252,13 +252,13 @@ describe("a failure of kubeadm", () => {
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
     const interruption = new AbortController();
-    const handle = cluster.answer.bind(cluster);
-    cluster.answer = (from, request) => {
+    const handle = cluster.handle.bind(cluster);
+    cluster.handle = (from, request) => {
       if (request.method === "PATCH" && request.url.endsWith(`/nodes/${nodeName(2)}`)) interruption.abort();
       return handle(from, request);
     };
     await failureOf(on(2).joinServer({ ...placement(2, [1]), credentials }, interruption.signal));
-    cluster.answer = handle;
+    cluster.handle = handle;
     expect(cluster.members.map(({ name }) => name)).to.deep.equal([nodeName(1), nodeName(2)]);
     await on(2).withdraw([server(1), server(2)], signal);
     await on(2).reset(signal);
@@ -320,7 +320,7 @@ describe("status", () => {
       { ...placement(2, [1]), credentials: await on(1).credentials("server", signal) },
       signal,
     );
-    cluster.machines.delete(server(2).address);
+    cluster.hosts.delete(server(2).address);
     const { etcdMembers, leader } = await on(1).status(signal);
     expect(etcdMembers).to.deep.equal([
       { id: "1", name: nodeName(1), address: server(1).address, isLearner: false, healthy: true },
@@ -357,9 +357,9 @@ describe("the removal of a failed server", () => {
       await on(2).joinServer({ ...placement(2, [1]), credentials }, signal);
       const { etcdMembers } = await on(1).status(signal);
       const memberId = etcdMembers.find(({ name }) => name === nodeName(2))?.id ?? "";
-      cluster.machines.delete(server(2).address);
-      const handle = cluster.answer.bind(cluster);
-      cluster.answer = (from, request) => {
+      cluster.hosts.delete(server(2).address);
+      const handle = cluster.handle.bind(cluster);
+      cluster.handle = (from, request) => {
         if (request.url.endsWith("/member/remove")) {
           cluster.versions.set(nodeName(2), 1);
           if (isReady) cluster.ready.add(nodeName(2));
@@ -373,7 +373,7 @@ describe("the removal of a failed server", () => {
 });
 
 describe("the certificates of a kubeadm server", () => {
-  const old = certificateEnding("2027-03-01");
+  const old = certificateExpiring("2027-03-01");
   const manifest = `${PATHS.manifests}/etcd.yaml`;
 
   async function oldServer(): Promise<SetUp> {
@@ -389,7 +389,7 @@ describe("the certificates of a kubeadm server", () => {
     const states = [];
     for (const day of ["2027-11-21", "2027-03-01", "2026-12-30", "2026-11-20"] as const) {
       host(1).issueCertificates(NEW_CERTIFICATE);
-      host(1).files.set(`${PATHS.etcdPki}/peer.crt`, certificateEnding(day));
+      host(1).files.set(`${PATHS.etcdPki}/peer.crt`, certificateExpiring(day));
       states.push(await on(1).certificates());
     }
     expect(states).to.deep.equal(["current", "due", "urgent", "expired"]);
@@ -460,7 +460,7 @@ describe("the certificates of a kubeadm server", () => {
 
   it("are renewed even if a user's pod has a container named etcd", async () => {
     const { host, on } = await oldServer();
-    host(1).strangers.push("etcd", "kube-apiserver");
+    host(1).userContainers.push("etcd", "kube-apiserver");
     await on(1).renewCertificates(signal);
     expect(await on(1).certificates()).to.equal("current");
   });
@@ -492,7 +492,7 @@ async function failureOf(work: Promise<unknown>): Promise<Error> {
 describe("a kubelet's certificate with the kubeadm driver", () => {
   const CERTIFICATE = `${PATHS.kubeletFolder}/pki/kubelet-client-current.pem`;
   const BOOTSTRAP = "/etc/kubernetes/bootstrap-kubelet.conf";
-  const EXPIRED = certificateEnding("2026-11-20");
+  const EXPIRED = certificateExpiring("2026-11-20");
 
   async function serverAndWorker(): Promise<SetUp> {
     const result = setUp([1, 2]);

@@ -41,7 +41,7 @@ export function startEtcd(
 }
 
 /** Sends a request to etcd's JSON gateway. */
-export async function ask(port: number, call: string, body: object): Promise<Record<string, unknown>> {
+export async function callEtcd(port: number, call: string, body: object): Promise<Record<string, unknown>> {
   const response = await fetch(`http://127.0.0.1:${port}/v3/${call}`, {
     method: "POST",
     body: JSON.stringify(body),
@@ -152,7 +152,7 @@ export class LoopbackHost implements Host {
   }
 }
 
-export async function prepareFolder(root: string, files: Readonly<Record<string, string>>): Promise<void> {
+export async function prepareDirectory(root: string, files: Readonly<Record<string, string>>): Promise<void> {
   for (const [path, content] of Object.entries(files)) {
     await mkdir(dirname(join(root, path)), { recursive: true });
     await linuxHost.writeFile(join(root, path), content, 0o600);

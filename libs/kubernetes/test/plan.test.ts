@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import fc from "fast-check";
-import { canLowerOomScore, reachableNameservers } from "../src/machine.ts";
-import { judgeCertificates, type CertificateState } from "../src/plan/certificates.ts";
+import { canLowerOomScore, reachableNameservers } from "../src/host-facts.ts";
+import { evaluateCertificates, type CertificateState } from "../src/plan/certificates.ts";
 import {
   etcdArguments,
   initialCluster,
@@ -42,7 +42,7 @@ describe("certificates of a server", () => {
   for (const [leftDays, lifeDays, state] of cases)
     it(`with ${leftDays} days left and a configured lifetime of ${lifeDays} days are ${state}`, () => {
       const day = 86_400_000;
-      expect(judgeCertificates([leftDays * day], { wallTime: 0, lifeMs: lifeDays * day })).to.equal(state);
+      expect(evaluateCertificates([leftDays * day], { wallTime: 0, lifeMs: lifeDays * day })).to.equal(state);
     });
 });
 

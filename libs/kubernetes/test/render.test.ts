@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { parse, parseAllDocuments } from "yaml";
 import { renderCniConfig } from "../src/render/cni.ts";
 import { renderContainerdConfig } from "../src/render/containerd.ts";
-import { renewedConfiguration } from "../src/render/common-configuration.ts";
+import { migratedConfiguration } from "../src/render/migrate-configuration.ts";
 import { renderClusterDns } from "../src/render/coredns.ts";
 import { renderDiscoveryKubeconfig } from "../src/render/discovery.ts";
 import { yamlDocuments } from "../src/render/document.ts";
@@ -23,7 +23,7 @@ import { API_SERVER_PATCH, renderPatches, shouldRequestMemory } from "../src/ren
 import { readSecretsKey, renderBootstrapToken, renderSecretsEncryption } from "../src/render/secrets.ts";
 import { renderUpgradeConfiguration } from "../src/render/upgrade.ts";
 import { BALANCER_PORT } from "../src/settings.ts";
-import { CA_CERTIFICATE, labMachine, placement, realMachine, serverCredentials } from "./fixtures.ts";
+import { CA_CERTIFICATE, labHostFacts, placement, realHostFacts, serverCredentials } from "./fixtures.ts";
 import { expectGolden } from "./golden.ts";
 
 const VERSION = "v1.34.4";
@@ -67,8 +67,8 @@ describe("files of a node", () => {
     { name: "haproxy-one-server.cfg", render: () => renderBalancer(placement(2, [1])) },
     { name: "haproxy-no-servers.cfg", render: () => renderBalancer(placement(2, [])) },
     { name: "haproxy.lua", render: renderBalancerScript },
-    { name: "containerd-real.toml", render: () => renderContainerdConfig(realMachine) },
-    { name: "containerd-lab.toml", render: () => renderContainerdConfig(labMachine) },
+    { name: "containerd-real.toml", render: () => renderContainerdConfig(realHostFacts) },
+    { name: "containerd-lab.toml", render: () => renderContainerdConfig(labHostFacts) },
     { name: "cni.conflist", render: () => renderCniConfig(placement(2)) },
     { name: "cluster-dns.yaml", render: () => yamlDocuments(...renderClusterDns(plan, ["192.168.1.1"])) },
     { name: "secrets-encryption.yaml", render: () => renderSecretsEncryption(serverCredentials.secretsKey) },
@@ -88,15 +88,15 @@ describe("files of a node", () => {
   for (const { name, render } of files) it(name, () => expectGolden(name, render()));
 
   for (const [name, facts] of [
-    ["real", realMachine],
-    ["lab", labMachine],
+    ["real", realHostFacts],
+    ["lab", labHostFacts],
   ] as const) {
     it(`patches of a ${name} host`, () => {
       expectGolden(`patches-${name}.txt`, patchesText(renderPatches(placement(2), facts)));
     });
   }
   it("patches of a slow host", () => {
-    expectGolden("patches-slow.txt", patchesText(renderPatches(placement(2), realMachine, 10)));
+    expectGolden("patches-slow.txt", patchesText(renderPatches(placement(2), realHostFacts, 10)));
   });
 });
 
@@ -114,13 +114,13 @@ describe("the migration of the cluster-wide configuration in an upgrade", () => 
 
   it("does not change a configuration from this version", () => {
     const [, configuration] = parseAllDocuments(renderInitConfiguration(VERSION, placement(1), token, 3));
-    expect(renewedConfiguration(String(configuration), VERSION, 3)).to.equal(undefined);
+    expect(migratedConfiguration(String(configuration), VERSION, 3)).to.equal(undefined);
   });
 
   it("adds missing API server arguments, and keeps an administrator's values", () => {
     const own = { name: toleration, value: "7" };
     const before = yamlDocuments({ clusterName: "old", apiServer: { extraArgs: [own], certSANs: ["a"] } });
-    const after = parse(renewedConfiguration(before, VERSION, 1) ?? "") as Common;
+    const after = parse(migratedConfiguration(before, VERSION, 1) ?? "") as Common;
     expect(after).to.deep.equal({
       clusterName: "old",
       apiServer: {
@@ -258,7 +258,7 @@ describe("addresses and keys", () => {
 
 describe("memory requests of static pods", () => {
   const patch = (requestsMemory: boolean) =>
-    renderPatches(placement(2), realMachine, 1, requestsMemory)[API_SERVER_PATCH];
+    renderPatches(placement(2), realHostFacts, 1, requestsMemory)[API_SERVER_PATCH];
   const fixed = JSON.stringify({ systemReserved: { memory: "6144Mi" } });
   const automatic = JSON.stringify({
     systemReserved: { memory: "3136Mi" },

@@ -3,13 +3,13 @@ import { once } from "node:events";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { execa } from "execa";
-import { k3sDistribution, kubeadmDistribution, witnessedHost, type Command } from "../src/drivers/index.ts";
+import { k3sDistribution, kubeadmDistribution, observedHost, type Command } from "../src/drivers/index.ts";
 import type { OpenPorts } from "../src/index.ts";
 import { K3S } from "../src/k3s-settings.ts";
 import { PATHS } from "../src/settings.ts";
 import { FakeCluster } from "./fake-cluster.ts";
-import { FakeMachine } from "./fake-machine.ts";
-import { NOW, placement, realMachine } from "./fixtures.ts";
+import { FakeHost } from "./fake-host.ts";
+import { NOW, placement, realHostFacts } from "./fixtures.ts";
 
 const { signal } = new AbortController();
 const FORWARDING = "/proc/sys/net/ipv4/ip_forward";
@@ -17,7 +17,7 @@ const WEB: OpenPorts = { protocol: "tcp", first: 30080, last: 30080 };
 const RANGE: OpenPorts = { protocol: "udp", first: 31000, last: 31010 };
 
 /** A fake node whose iptables is the real one, in the network namespace of the process `pid`, if there is one. */
-class Node extends FakeMachine {
+class Node extends FakeHost {
   pid: number | undefined;
   iptablesRuns = 0;
 
@@ -60,7 +60,7 @@ async function setUp(open: typeof kubeadmDistribution, pid?: number) {
   let now = 0;
   const distribution = open({
     // observedHost spreads the object, which does not copy class methods.
-    host: { ...witnessedHost(node, record), ...bound(node) },
+    host: { ...observedHost(node, record), ...bound(node) },
     clock: { now: () => now, wallTime: () => NOW },
     rng: seededRng(1),
     logger: { ...silentLogger, info: record, warn: record },
@@ -144,7 +144,7 @@ describe("host repair", () => {
 
   it("gives the kubelet of k3s the current name servers", async () => {
     const { node, repair } = await setUp(k3sDistribution);
-    node.facts = realMachine;
+    node.facts = realHostFacts;
     await repair();
     expect(node.files.get(K3S.resolvConf)).to.equal("nameserver 192.168.1.1\n");
   });

@@ -1,11 +1,11 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { recordHistory, type Moment, type RecordedMachine } from "@cluster-os/simulator";
+import { recordAutopilotRun, type Moment, type RecordedMachine } from "@cluster-os/simulator";
 import { findHyperkube } from "@cluster-os/tools/api-server";
 import { expect } from "chai";
 import { execa } from "execa";
-import { coverageOf, KINDS } from "./replay/acts.ts";
+import { coverageOf, KINDS } from "./replay/actions.ts";
 
 /** Short runs that together cover every action and fault. `nx run kubernetes:replay-autopilot` replays any number. */
 const SEEDS = [1, 2, 3, 4, 5, 7, 8, 11, 16, 17];
@@ -14,7 +14,7 @@ const PROGRAM = join(import.meta.dirname, "replay/main.ts");
 
 describe("simulation runs of the control plane", () => {
   it("cover every action and fault in the replayed sample", () => {
-    const counts = SEEDS.map((seed) => coverageOf(recordHistory({ seed, durationS: MINUTES * 60 })));
+    const counts = SEEDS.map((seed) => coverageOf(recordAutopilotRun({ seed, durationS: MINUTES * 60 })));
     const missing = KINDS.filter((kind) => counts.every((count) => count[kind] === 0));
     expect(missing).to.deep.equal([]);
   });

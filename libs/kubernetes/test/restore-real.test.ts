@@ -9,10 +9,10 @@ import { expect } from "chai";
 import type { Distribution } from "../src/index.ts";
 import { kubeadmDistribution } from "../src/drivers/index.ts";
 import { REVISION_BUMP } from "../src/plan/restore.ts";
-import { CONTROL_PLANE_PODS, PATHS, SET_ASIDE_FOLDER } from "../src/settings.ts";
+import { CONTROL_PLANE_PODS, PATHS, ARCHIVE_DIRECTORY } from "../src/settings.ts";
 import { nodeName, placement } from "./fixtures.ts";
 import { freePorts } from "./free-ports.ts";
-import { ask, LoopbackHost, prepareFolder, startEtcd, type EtcdProcess } from "./loopback-host.ts";
+import { callEtcd, LoopbackHost, prepareDirectory, startEtcd, type EtcdProcess } from "./loopback-host.ts";
 
 const { signal } = new AbortController();
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
@@ -26,9 +26,13 @@ describe("restoring a real etcd that lost its quorum", function () {
   let clients: readonly number[];
   const others: ReturnType<typeof startEtcd>[] = [];
 
-  const put = (key: string, value: string) => ask(port, "kv/put", { key: base64(key), value: base64(value) });
+  const put = (key: string, value: string) =>
+    callEtcd(port, "kv/put", { key: base64(key), value: base64(value) });
   const get = async (key: string, revision?: number) => {
-    const response = (await ask(port, "kv/range", { key: base64(key), ...(revision && { revision }) })) as {
+    const response = (await callEtcd(port, "kv/range", {
+      key: base64(key),
+      ...(revision && { revision }),
+    })) as {
       header?: { revision: string };
       kvs?: { value: string }[];
       message?: string;
@@ -42,11 +46,11 @@ describe("restoring a real etcd that lost its quorum", function () {
 
   /** Makes the surviving member the leader. */
   async function electSurvivor(): Promise<void> {
-    const { header } = (await ask(port, "maintenance/status", {})) as { header: { member_id: string } };
+    const { header } = (await callEtcd(port, "maintenance/status", {})) as { header: { member_id: string } };
     const isLeader = async (): Promise<boolean> => {
       for (const client of clients)
-        await ask(client, "maintenance/transfer-leadership", { targetID: header.member_id });
-      return (await ask(port, "maintenance/status", {}))["leader"] === header.member_id;
+        await callEtcd(client, "maintenance/transfer-leadership", { targetID: header.member_id });
+      return (await callEtcd(port, "maintenance/status", {}))["leader"] === header.member_id;
     };
     await waitFor(isLeader, { what: "its election", timeoutMs: 30_000 });
   }
@@ -68,7 +72,7 @@ describe("restoring a real etcd that lost its quorum", function () {
     port = own.client;
     clients = members.map(({ client }) => client);
     const pki = ["ca.crt", "healthcheck-client.crt", "healthcheck-client.key"];
-    await prepareFolder(root, {
+    await prepareDirectory(root, {
       ...Object.fromEntries(CONTROL_PLANE_PODS.map((pod) => [`${PATHS.manifests}/${pod}.yaml`, pod])),
       ...Object.fromEntries(pki.map((name) => [`${PATHS.etcdPki}/${name}`, "x"])),
       [PATHS.caCertificate]: "x",
@@ -122,14 +126,14 @@ describe("restoring a real etcd that lost its quorum", function () {
     expect(await get("last")).to.include({ value: "uncommitted" });
     expect((await get("before")).revision).to.be.at.least(lastRevision + REVISION_BUMP);
     expect((await get("before", lastRevision)).error).to.include("compacted");
-    const { members } = (await ask(port, "cluster/member/list", {})) as { members: { name: string }[] };
+    const { members } = (await callEtcd(port, "cluster/member/list", {})) as { members: { name: string }[] };
     expect(members.map(({ name }) => name)).to.deep.equal([nodeName(1)]);
     expect(await put("now", "it writes again")).to.have.property("header");
   });
 
   it("archives the previous data completely", async () => {
-    const [stamp] = await host.list(SET_ASIDE_FOLDER);
-    expect(await host.list(`${SET_ASIDE_FOLDER}/${stamp}/etcd/member`)).to.include.members(["snap", "wal"]);
+    const [stamp] = await host.list(ARCHIVE_DIRECTORY);
+    expect(await host.list(`${ARCHIVE_DIRECTORY}/${stamp}/etcd/member`)).to.include.members(["snap", "wal"]);
   });
 
   it("does nothing when called again with the same ID", async () => {
@@ -157,7 +161,7 @@ describe("restoring a real etcd that lost its quorum", function () {
   });
 
   it("reports damaged data without moving it, and restores from a snapshot instead", async () => {
-    const before = await host.list(SET_ASIDE_FOLDER);
+    const before = await host.list(ARCHIVE_DIRECTORY);
     // Stop etcd first, or it would repair the file from memory.
     await host.stop();
     // Zero both of the database's meta pages.
@@ -169,7 +173,7 @@ describe("restoring a real etcd that lost its quorum", function () {
       const own = { id: "4000000 own", source: { kind: "own" } } as const;
       expect(await distribution.restore(own, signal).catch(String)).to.include("damaged and cannot be read");
     }
-    expect(await host.list(SET_ASIDE_FOLDER)).to.deep.equal(before);
+    expect(await host.list(ARCHIVE_DIRECTORY)).to.deep.equal(before);
     const source = { kind: "snapshot", path: "/var/lib/first" } as const;
     await distribution.restore({ id: "4000000 first", source }, signal);
     expect(await get("before")).to.include({ value: "committed" });

@@ -4,7 +4,7 @@ import { planRestore, type RestoreObserved } from "../src/plan/restore.ts";
 import { kubeadmDistribution } from "../src/drivers/index.ts";
 import { CONTROL_PLANE_PODS, PATHS } from "../src/settings.ts";
 import { FakeCluster } from "./fake-cluster.ts";
-import { FakeMachine } from "./fake-machine.ts";
+import { FakeHost } from "./fake-host.ts";
 import { nodeName, placement } from "./fixtures.ts";
 
 const pods = [...CONTROL_PLANE_PODS];
@@ -13,24 +13,32 @@ const { signal } = new AbortController();
 describe("planRestore", () => {
   const server: RestoreObserved = {
     manifests: pods,
-    kept: [],
+    savedManifests: [],
     hasSource: false,
     hasData: true,
     isRestored: false,
   };
   const cases: readonly [string, Partial<RestoreObserved>, string][] = [
     ["saves a server's manifests first", {}, "keep-manifests"],
-    ["saves them if only some are saved", { kept: ["etcd"] }, "keep-manifests"],
-    ["then stops the control plane", { kept: pods }, "stop"],
-    ["stops every control-plane pod", { kept: pods, manifests: ["etcd"] }, "stop"],
-    ["leaves other static pods running", { kept: pods, manifests: ["their-pod"] }, "keep-source"],
-    ["saves the source before it moves anything", { kept: pods, manifests: [] }, "keep-source"],
-    ["then archives the data", { kept: pods, manifests: [], hasSource: true }, "set-aside"],
-    ["then restores the data", { kept: pods, manifests: [], hasSource: true, hasData: false }, "restore"],
-    ["archives partly restored data too", { kept: pods, manifests: [], hasSource: true }, "set-aside"],
+    ["saves them if only some are saved", { savedManifests: ["etcd"] }, "keep-manifests"],
+    ["then stops the control plane", { savedManifests: pods }, "stop"],
+    ["stops every control-plane pod", { savedManifests: pods, manifests: ["etcd"] }, "stop"],
+    ["leaves other static pods running", { savedManifests: pods, manifests: ["their-pod"] }, "keep-source"],
+    ["saves the source before it moves anything", { savedManifests: pods, manifests: [] }, "keep-source"],
+    ["then archives the data", { savedManifests: pods, manifests: [], hasSource: true }, "set-aside"],
+    [
+      "then restores the data",
+      { savedManifests: pods, manifests: [], hasSource: true, hasData: false },
+      "restore",
+    ],
+    [
+      "archives partly restored data too",
+      { savedManifests: pods, manifests: [], hasSource: true },
+      "set-aside",
+    ],
     [
       "starts the control plane after the restore",
-      { kept: pods, manifests: [], hasSource: true, isRestored: true },
+      { savedManifests: pods, manifests: [], hasSource: true, isRestored: true },
       "start",
     ],
     ["does not restore twice", { isRestored: true }, "start"],
@@ -45,7 +53,7 @@ describe("planRestore", () => {
 class Killed extends Error {}
 
 /** A server whose driver is killed at its n-th operation on the host. */
-class CrashingHost extends FakeMachine {
+class CrashingHost extends FakeHost {
   killAt = Infinity;
   /** The file content that etcdutl rejects as invalid. */
   unreadable: string | undefined;
@@ -71,7 +79,7 @@ class CrashingHost extends FakeMachine {
     return this.#count;
   }
 
-  override run(...args: Parameters<FakeMachine["run"]>) {
+  override run(...args: Parameters<FakeHost["run"]>) {
     return this.#step(async () => {
       const [{ file, args: words }] = args;
       if (file === "cp") this.files.set(words.at(-1) ?? "", `copy of ${this.files.get(words.at(-2) ?? "")}`);
@@ -86,7 +94,7 @@ class CrashingHost extends FakeMachine {
     });
   }
 
-  override writeFile(...args: Parameters<FakeMachine["writeFile"]>) {
+  override writeFile(...args: Parameters<FakeHost["writeFile"]>) {
     return this.#step(() => super.writeFile(...args));
   }
 
@@ -105,7 +113,7 @@ describe("a restore with the kubeadm driver", () => {
   async function server() {
     const host = new CrashingHost(new FakeCluster(), nodeName(1), "10.86.0.1");
     const distribution = kubeadmDistribution({
-      host: host,
+      host,
       clock: { now: () => performance.now(), wallTime: () => 0 },
       rng: seededRng(1),
       logger: silentLogger,
@@ -115,8 +123,8 @@ describe("a restore with the kubeadm driver", () => {
     host.files.set(DATA, "data");
     return { host, distribution };
   }
-  const manifests = (host: FakeMachine) => host.list(PATHS.manifests);
-  const archived = (host: FakeMachine) =>
+  const manifests = (host: FakeHost) => host.list(PATHS.manifests);
+  const archived = (host: FakeHost) =>
     [...host.files].filter(([path]) => path.startsWith("/var/lib/cluster-os/set-aside/"));
 
   it("recreates etcd from its own data, and archives the previous data", async () => {

@@ -3,17 +3,17 @@ import { expect } from "chai";
 import { parse } from "yaml";
 import type { Context } from "../src/drivers/context.ts";
 import type { HttpsRequest } from "../src/drivers/host/host.ts";
-import { placeK3s } from "../src/drivers/k3s/machine.ts";
+import { configureK3sHost } from "../src/drivers/k3s/host-setup.ts";
 import { ShutdownPods } from "../src/drivers/repair/shutdown-pods.ts";
 import { K3S } from "../src/k3s-settings.ts";
 import { renderKubeconfig } from "../src/render/kubeconfig.ts";
 import { PATHS } from "../src/settings.ts";
 import { FakeCluster } from "./fake-cluster.ts";
-import { FakeMachine } from "./fake-machine.ts";
-import { nodeName, placement, realMachine, server } from "./fixtures.ts";
+import { FakeHost } from "./fake-host.ts";
+import { nodeName, placement, realHostFacts, server } from "./fixtures.ts";
 
 const { signal } = new AbortController();
-const fakeHost = () => new FakeMachine(new FakeCluster(), nodeName(1), server(1).address);
+const fakeHost = () => new FakeHost(new FakeCluster(), nodeName(1), server(1).address);
 
 describe("graceful node shutdown with k3s", () => {
   for (const [name, existing, expected] of [
@@ -21,10 +21,10 @@ describe("graceful node shutdown with k3s", () => {
     ["stays off for an upgraded node", "failSwapOn: false\n", undefined],
   ] as const) {
     it(`${name}, also after a restart`, async () => {
-      const host = Object.assign(fakeHost(), { facts: realMachine });
+      const host = Object.assign(fakeHost(), { facts: realHostFacts });
       if (existing) host.files.set(K3S.kubeletDropIn, existing);
       const context = { host, meshInterface: "cos0" } as unknown as Context;
-      for (let start = 0; start < 2; start += 1) await placeK3s(context, placement(1), signal);
+      for (let start = 0; start < 2; start += 1) await configureK3sHost(context, placement(1), signal);
       const settings = parse(host.files.get(K3S.kubeletDropIn) ?? "") as Record<string, unknown>;
       expect(settings["shutdownGracePeriod"]).to.equal(expected);
     });
@@ -59,10 +59,10 @@ describe("pods that a shutdown stopped", () => {
     host.files.set(PATHS.adminKubeconfig, renderKubeconfig(access));
     const clock = { now: () => world.now, wallTime: () => 0 };
     const pods = new ShutdownPods({ host, clock, logger: silentLogger });
-    await pods.round(signal);
+    await pods.reconcile(signal);
     Object.assign(world, { now: 300_000, status: 200 });
-    await pods.round(signal);
-    await pods.round(signal);
+    await pods.reconcile(signal);
+    await pods.reconcile(signal);
     expect(deleted).to.deep.equal(
       ["stopped", "rejected"].map((name) => `/api/v1/namespaces/lab/pods/${name}`),
     );

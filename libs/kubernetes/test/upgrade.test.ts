@@ -4,7 +4,7 @@ import { kubeadmDistribution } from "../src/drivers/index.ts";
 import type { Distribution, UpgradePart } from "../src/index.ts";
 import { PATHS } from "../src/settings.ts";
 import { FakeCluster } from "./fake-cluster.ts";
-import { FakeMachine } from "./fake-machine.ts";
+import { FakeHost } from "./fake-host.ts";
 import { nodeName, NOW, placement, server } from "./fixtures.ts";
 import { expectGolden } from "./golden.ts";
 
@@ -12,7 +12,7 @@ const { signal } = new AbortController();
 const NEW = "v1.35.4";
 
 interface TestNode {
-  readonly host: FakeMachine;
+  readonly host: FakeHost;
   /** Returns a new driver, as after a restart of bootstrap. */
   readonly open: () => Distribution;
 }
@@ -21,7 +21,7 @@ interface TestNode {
 async function cluster(): Promise<{ readonly cluster: FakeCluster; readonly nodes: readonly TestNode[] }> {
   const fake = new FakeCluster();
   const nodes = [1, 2, 3].map((index) => {
-    const host = new FakeMachine(fake, nodeName(index), server(index).address);
+    const host = new FakeHost(fake, nodeName(index), server(index).address);
     const open = (): Distribution =>
       kubeadmDistribution({
         host,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { findDebs, findTree } from "./drivers/artifact-files.ts";
 import { LabError } from "./lab-error.ts";
 import type { LabOptions } from "./options.ts";
-import type { DriverName, QemuMake } from "./state.ts";
+import type { DriverName, QemuSpec } from "./state.ts";
 
 /** The build outputs that `up` needs. */
 export type Artifacts = NspawnArtifacts | QemuArtifacts;
@@ -36,7 +36,7 @@ export interface QemuArtifacts extends CommonArtifacts, MachineSize {
 }
 
 /** The memory, CPUs and accelerator of a VM. */
-export type MachineSize = Pick<QemuMake, "memoryMib" | "processors" | "threads" | "accelerator">;
+export type MachineSize = Pick<QemuSpec, "memoryMib" | "processors" | "threads" | "accelerator">;
 
 /** Finds this checkout's Debian trees and packages. If one is missing, throws a LabError with the command that builds it. */
 export async function findArtifacts(

@@ -18,7 +18,7 @@ export interface FabricState {
   readonly ports: readonly Port[];
 }
 
-export interface FabricWish {
+export interface DesiredFabric {
   /** The machines that need a network: those that are running or about to start. */
   readonly machines: readonly number[];
   /** Partition groups. Machines can reach only their own group. Those in no group form one more group. */
@@ -48,7 +48,7 @@ export const COMMON_BRIDGE = "br0";
  * Plans the actions that connect exactly the desired machines, each by a veth pair ("cable") to its group's bridge. A fabric has
  * no address and no uplink. The plan is empty if the observed state already matches.
  */
-export function planFabric(names: LabNames, observed: FabricState, desired: FabricWish): FabricAction[] {
+export function planFabric(names: LabNames, observed: FabricState, desired: DesiredFabric): FabricAction[] {
   const bridgeOf = (machine: number): string => {
     const group = desired.groups.findIndex((members) => members.includes(machine));
     return group < 0 ? COMMON_BRIDGE : `br${group + 1}`;

@@ -7,10 +7,10 @@ export { findFeatures } from "./drivers/artifact-files.ts";
 export { buildCondaMirror, CONDA_MIRROR } from "./drivers/conda-mirror.ts";
 export { chooseFeatures } from "./features.ts";
 export type { ExecOptions, ExecResult } from "./drivers/enter.ts";
-export { Lab, type LabStep, type UpOptions, type Wanted } from "./lab.ts";
+export { Lab, type LabStep, type UpOptions, type LabRequirements } from "./lab.ts";
 export type { LabOptions } from "./options.ts";
 export { LabError } from "./lab-error.ts";
-export type { Place } from "./machine-driver.ts";
+export type { MachineResource } from "./machine-driver.ts";
 export type { LogOptions, Machine, MachineStatus } from "./machine.ts";
 export { DEFAULT_LAN, LAN, lanOf, type Lan } from "./lan.ts";
 export type { Laptop } from "./laptop.ts";
@@ -30,3 +30,4 @@ export {
   renderUserData,
 } from "./qemu.ts";
 export { TOOLS_SCRIPT } from "./scripts.ts";
+export * from "./deprecated.ts";

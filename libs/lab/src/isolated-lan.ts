@@ -4,18 +4,18 @@ import { readFileIfExists } from "@cluster-os/std/drivers";
 import { cleanLab, emptyNamespace } from "./drivers/clean.ts";
 import {
   changeFabric,
-  layTap,
+  createTap,
   listNamespaces,
   NAMESPACES,
   readFabric,
-  unmountNamespaceFolder,
+  unmountNamespaceDirectory,
 } from "./drivers/ip.ts";
-import { layLan } from "./drivers/lan.ts";
+import { createLan } from "./drivers/lan.ts";
 import { LabStore } from "./drivers/store.ts";
 import { planFabric } from "./fabric.ts";
 import { DEFAULT_LAN, LAN } from "./lan.ts";
 import { labNames, type LabNames } from "./names.ts";
-import { cardAddress, TAP } from "./qemu.ts";
+import { nicAddress, TAP } from "./qemu.ts";
 
 /** Where an emulator connects to the LAN. */
 export interface LanPort {
@@ -49,19 +49,19 @@ export class IsolatedLan {
       names,
       planFabric(names, await readFabric(names), { machines, groups: [], unplugged: [] }),
     );
-    for (const number of machines) await layTap(names.machine(number));
-    await layLan({ ...LAN, ...DEFAULT_LAN, names, folder: this.#directory });
+    for (const number of machines) await createTap(names.machine(number));
+    await createLan({ ...LAN, ...DEFAULT_LAN, names, folder: this.#directory });
   }
 
   /** Kills every process on the LAN, and removes the LAN and its directory. */
   async down(): Promise<void> {
     if (await cleanLab({ names: this.#names, store: new LabStore(this.#directory) }))
-      await unmountNamespaceFolder();
+      await unmountNamespaceDirectory();
   }
 
   port(number: number): LanPort {
     const namespace = this.#names.machine(number);
-    return { enter: enter(namespace), tap: TAP, mac: cardAddress(namespace) };
+    return { enter: enter(namespace), tap: TAP, mac: nicAddress(namespace) };
   }
 
   /** Kills the processes that run at a port. */

@@ -1,19 +1,19 @@
 import { join } from "node:path";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
-import { readCgroupFacts } from "./drivers/cgroup-files.ts";
+import { readCgroupInfo } from "./drivers/cgroup-files.ts";
 import { cleanLab } from "./drivers/clean.ts";
 import { isSameFileSystem } from "./drivers/container-images.ts";
-import { readHostFacts } from "./drivers/host.ts";
+import { probeHost } from "./drivers/host.ts";
 import { raiseHostSettings, restoreHostSettings } from "./drivers/host-settings.ts";
 import { prepareImage } from "./drivers/image.ts";
-import { isNamespaceFolderMounted, listNamespaces, unmountNamespaceFolder } from "./drivers/ip.ts";
+import { isNamespaceDirectoryMounted, listNamespaces, unmountNamespaceDirectory } from "./drivers/ip.ts";
 import { prepareRoot } from "./drivers/layers.ts";
 import { acquireLock } from "./drivers/lock.ts";
 import { NspawnDriver } from "./drivers/nspawn-driver.ts";
 import { QemuDriver } from "./drivers/qemu-driver.ts";
-import { makeSshKey } from "./drivers/ssh.ts";
+import { generateSshKey } from "./drivers/ssh.ts";
 import { LabStore, readBootId } from "./drivers/store.ts";
-import { layLan } from "./drivers/lan.ts";
+import { createLan } from "./drivers/lan.ts";
 import { lanOf, type LanSite } from "./lan.ts";
 import { Laptop } from "./laptop.ts";
 import { Router } from "./router.ts";
@@ -44,7 +44,7 @@ export type UpOptions = Artifacts & {
 };
 
 /** The options that determine whether the host can run a lab. */
-export type Wanted = Pick<UpOptions, "nodes" | "cgroupMode" | "lan" | "features"> & {
+export type LabRequirements = Pick<UpOptions, "nodes" | "cgroupMode" | "lan" | "features"> & {
   readonly driver: DriverName;
   readonly memoryMib?: number;
 };
@@ -78,9 +78,9 @@ export class Lab {
    * Checks that this host can run the machines, and throws a LabError that lists every problem. `up` also does this. Call it
    * earlier to fail before a long build.
    */
-  async check(requirements: Wanted): Promise<void> {
+  async check(requirements: LabRequirements): Promise<void> {
     // An earlier lab's machines hold space that `up` will free.
-    await this.#checkHost((await this.#store.isThere()) ? { ...requirements, features: [] } : requirements);
+    await this.#checkHost((await this.#store.exists()) ? { ...requirements, features: [] } : requirements);
   }
 
   /**
@@ -101,7 +101,7 @@ export class Lab {
     // Only now is the free space known: earlier machines are removed, and the packages are installed.
     if (spec.driver === "nspawn") {
       const sharesImages =
-        spec.images !== undefined && (await isSameFileSystem(spec.images, this.#store.folder));
+        spec.images !== undefined && (await isSameFileSystem(spec.images, this.#store.directory));
       await this.#checkHost(options, !sharesImages);
     }
     await this.#store.create();
@@ -113,11 +113,11 @@ export class Lab {
       ...(options.lan && { lan: options.lan }),
       groups: [],
       unplugged: [],
-      madeNamespaceFolder: !(await isNamespaceFolderMounted()),
+      madeNamespaceFolder: !(await isNamespaceDirectoryMounted()),
     };
     await this.#store.writeLab(lab);
     await this.#writeScripts();
-    if (spec.driver === "qemu") await makeSshKey(this.#store, spec.tools);
+    if (spec.driver === "qemu") await generateSshKey(this.#store, spec.tools);
     const numbers = Array.from({ length: options.nodes }, (_, index) => index + 1);
     await this.#boot(lab, numbers, options.config, step);
     await this.#store.writeLab({ ...lab, phase: "up" });
@@ -214,22 +214,22 @@ export class Lab {
         hint: "cluster-os down, then cluster-os up --network lan",
       });
     }
-    return { ...lan, ...lanOf(lan.subnet), names: this.#names, folder: this.#store.folder };
+    return { ...lan, ...lanOf(lan.subnet), names: this.#names, folder: this.#store.directory };
   }
 
   /** Until the images are imported, the check assumes that the nodes can share them. */
   async #checkHost(
-    { nodes, driver, memoryMib, cgroupMode, lan, features = [] }: Wanted,
+    { nodes, driver, memoryMib, cgroupMode, lan, features = [] }: LabRequirements,
     copiesImages = false,
   ): Promise<CgroupMode> {
     if (lan) lanOf(lan.subnet);
     const programs = [...PROGRAMS[driver], ...(lan ? LAN_PROGRAMS : [])];
-    const host = await readHostFacts(this.#store.folder, await readCgroupFacts(), programs);
+    const host = await probeHost(this.#store.directory, await readCgroupInfo(), programs);
     const memory = memoryMib === undefined ? {} : { memoryBytes: memoryMib * 2 ** 20 };
     const problems = findProblems(
       host,
       { driver, machines: nodes, features, copiesImages, ...memory },
-      this.#store.folder,
+      this.#store.directory,
     );
     if (problems.length > 0) {
       throw new LabError(
@@ -265,7 +265,7 @@ export class Lab {
     }
     const { tools, imageFolder: cacheFolder, memoryMib, processors, threads, accelerator } = options;
     const onMake = (): void => step("installed the packages");
-    const image = await prepareImage({ tools, layers, cacheFolder, onMake });
+    const image = await prepareImage({ tools, layers, cacheFolder, onBuild: onMake });
     step("prepared the machines' disk");
     return {
       driver: "qemu",
@@ -305,7 +305,7 @@ export class Lab {
         await this.#machine(number, driver).place(CONFIG_FILE, config, 0o600);
       }
       await connect(this.#names, lab, ...numbers);
-      if (lab.phase === "starting" && lab.lan) await layLan(await this.#lanSite());
+      if (lab.phase === "starting" && lab.lan) await createLan(await this.#lanSite());
       step("laid the network");
       // This must follow the network setup: another lab's `down` restores the settings unless it finds a fabric.
       await raiseHostSettings();
@@ -325,7 +325,7 @@ export class Lab {
     const lab = await this.#store.readLab().catch(() => undefined);
     const found = await cleanLab({ names: this.#names, store: this.#store });
     await restoreHostSettings(async () => (await listNamespaces()).some(isFabric));
-    if (lab?.madeNamespaceFolder === true) await unmountNamespaceFolder();
+    if (lab?.madeNamespaceFolder === true) await unmountNamespaceDirectory();
     return found;
   }
 

@@ -8,7 +8,7 @@ export interface MachineDriver {
   /** Boots a machine whose network exists, and resolves when it runs. Resources are recorded before they are created. */
   boot(number: number, lab: LabState): Promise<void>;
   /** Returns the machine's main process (its PID 1, or QEMU), or undefined if it is powered off. */
-  life(number: number): Promise<ProcessRef | undefined>;
+  leader(number: number): Promise<ProcessRef | undefined>;
   /** Returns the kernel's panic message if the machine is powered on but has crashed. */
   fault(number: number): Promise<string | undefined>;
   /** Runs a command in a running machine. */
@@ -18,17 +18,17 @@ export interface MachineDriver {
   /** Reads the journal from the disk of a powered-off machine. `args` are passed to journalctl. */
   readJournal(number: number, args: readonly string[], options: ExecOptions): Promise<ExecResult>;
   /** Writes a file into a machine before its first boot. */
-  place(number: number, inMachine: string, content: string, mode: number): Promise<void>;
+  writeFile(number: number, inMachine: string, content: string, mode: number): Promise<void>;
   /** Returns a host path that connects to the given socket in a running machine. */
   socket(number: number, inMachine: string): Promise<string>;
   /** Returns the host path of a file in a running machine. Throws if the host cannot access the machine's files. */
   path(number: number, inMachine: string): Promise<string>;
   /** Lists human-readable details for inspecting a machine from the host. */
-  places(number: number): Promise<readonly Place[]>;
+  resources(number: number): Promise<readonly MachineResource[]>;
 }
 
 /** A machine's resource on the host, such as "console" with the path of its log. */
-export interface Place {
+export interface MachineResource {
   readonly name: string;
   readonly value: string;
 }

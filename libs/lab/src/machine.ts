@@ -7,7 +7,7 @@ import { isAlive, signalProcess } from "./drivers/processes.ts";
 import type { LabStore } from "./drivers/store.ts";
 import { planFabric } from "./fabric.ts";
 import { LabError } from "./lab-error.ts";
-import type { MachineDriver, Place } from "./machine-driver.ts";
+import type { MachineDriver, MachineResource } from "./machine-driver.ts";
 import type { LabNames } from "./names.ts";
 import type { LabState } from "./state.ts";
 
@@ -58,7 +58,7 @@ export class Machine {
   }
 
   async status(): Promise<MachineStatus> {
-    const leader = await this.#driver.life(this.number);
+    const leader = await this.#driver.leader(this.number);
     const fault = leader === undefined ? undefined : await this.#driver.fault(this.number);
     const isRunning = leader !== undefined && fault === undefined;
     return { isRunning, leader: leader?.pid, ...(fault === undefined ? {} : { fault }) };
@@ -146,14 +146,14 @@ export class Machine {
   }
 
   /** Lists the machine's resources on the host, and how to access them manually. */
-  places(): Promise<readonly Place[]> {
-    return this.#driver.places(this.number);
+  places(): Promise<readonly MachineResource[]> {
+    return this.#driver.resources(this.number);
   }
 
   /** Boots the machine with its existing disk. Does nothing if it is running. */
   async start(): Promise<void> {
     await using _lock = await this.#lock();
-    if ((await this.#driver.life(this.number)) !== undefined) return;
+    if ((await this.#driver.leader(this.number)) !== undefined) return;
     await cleanMachine({ names: this.#names, store: this.#store }, this.number);
     const lab = await this.#lab();
     await connect(this.#names, lab, this.number);
@@ -163,7 +163,7 @@ export class Machine {
   /** Cuts the power: kills every process at once, flushes nothing, and removes the link. Does nothing if the machine is off. */
   async kill(): Promise<void> {
     // Kill before taking the lock, so that machines that are killed together lose power at the same moment.
-    const leader = await this.#driver.life(this.number);
+    const leader = await this.#driver.leader(this.number);
     if (leader !== undefined) signalProcess(leader.pid, "SIGKILL");
     await using _lock = await this.#lock();
     await cleanMachine({ names: this.#names, store: this.#store }, this.number);
@@ -187,9 +187,9 @@ export class Machine {
 
   /** Writes a file to the disk of a powered-off machine, before its first boot. */
   async place(inMachine: string, content: string, mode: number): Promise<void> {
-    if ((await this.#driver.life(this.number)) !== undefined)
+    if ((await this.#driver.leader(this.number)) !== undefined)
       throw new LabError(`${this.name} is running: its disk cannot be changed from outside`);
-    await this.#driver.place(this.number, inMachine, content, mode);
+    await this.#driver.writeFile(this.number, inMachine, content, mode);
   }
 
   #lock(): Promise<AsyncDisposable> {

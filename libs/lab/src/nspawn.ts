@@ -19,7 +19,7 @@ export interface Command {
  * The directories of a machine that must be on a real file system: overlayfs cannot be the upper layer of another overlay, Ceph
  * needs direct I/O on a preallocated file, and environment images back loop devices.
  */
-export const REAL_FOLDERS = [
+export const REAL_DIRECTORIES = [
   { name: "containerd", machine: "/var/lib/containerd", mode: 0o711 },
   { name: "kubelet", machine: "/var/lib/kubelet", mode: 0o755 },
   { name: "etcd", machine: "/var/lib/etcd", mode: 0o700 },
@@ -30,7 +30,7 @@ export const REAL_FOLDERS = [
 ] as const;
 
 /** The mount point of the optional directory that machines share. */
-export const SHARED_FOLDER = "/mnt/shared";
+export const SHARED_DIRECTORY = "/mnt/shared";
 
 const INIT_ARGUMENTS: Record<CgroupMode, readonly string[]> = {
   // systemd 256 and 257 also need the force flag. systemd 258 drops version 1.

@@ -1,7 +1,7 @@
 import type { CgroupMode, DriverName } from "./state.ts";
 
 /** The results of probing the host. */
-export interface HostFacts {
+export interface HostInfo {
   readonly isRoot: boolean;
   /** Required programs that are not on the PATH. */
   readonly missingPrograms: readonly string[];
@@ -21,7 +21,7 @@ export interface HostFacts {
 }
 
 /** The machines that the host must be able to run. */
-export interface Demand {
+export interface Workload {
   readonly driver: DriverName;
   readonly machines: number;
   /** The memory that each machine allocates at startup. VMs only. */
@@ -53,7 +53,7 @@ const EVICTION_BYTES = GIB;
 const STORAGE_RESERVE_BYTES = 4 * GIB;
 
 /** The free space that the machines need. Containers see the host's disk as their own, so a reserve must stay free on it. */
-function diskBytes({ driver, machines, features = [], copiesImages = false }: Demand): number {
+function diskBytes({ driver, machines, features = [], copiesImages = false }: Workload): number {
   const images = IMAGE_BYTES.core + (features.includes("jupyter") ? IMAGE_BYTES.jupyter : 0);
   const each =
     BYTES_PER_MACHINE + (copiesImages ? images : 0) + (features.includes("storage") ? OSD_BYTES : 0);
@@ -62,7 +62,7 @@ function diskBytes({ driver, machines, features = [], copiesImages = false }: De
 }
 
 /** Returns the reasons why this host cannot run the machines, each with a hint. The list is empty if it can. */
-export function findProblems(host: HostFacts, workload: Demand, stateDirectory: string): Problem[] {
+export function findProblems(host: HostInfo, workload: Workload, stateDirectory: string): Problem[] {
   const { driver, machines, memoryBytes = 0, features = [] } = workload;
   // Without root, the other probes are meaningless.
   if (!host.isRoot)

@@ -1,12 +1,12 @@
 import { hardwareAddress } from "./names.ts";
-import type { QemuMake } from "./state.ts";
+import type { QemuSpec } from "./state.ts";
 
 /** A VM and the host paths of its files. */
-export interface Emulation {
+export interface VirtualMachine {
   readonly number: number;
   /** The machine's name on the host; the machine itself does not see it. */
   readonly name: string;
-  readonly make: QemuMake;
+  readonly spec: QemuSpec;
   readonly disk: string;
   /** The small disk that cloud-init reads (NoCloud). */
   readonly seed: string;
@@ -63,8 +63,8 @@ export const EMULATED_PROCESSOR = "max,erms=off,fsrm=off,la57=off";
 export const EMULATOR = "tcg,thread=multi,tb-size=2000";
 
 /** Returns the QEMU command that runs a machine. */
-export function qemuCommand(vm: Emulation): readonly string[] {
-  const { number, name, make: spec, disk, seed, console, monitor, pidFile } = vm;
+export function qemuCommand(vm: VirtualMachine): readonly string[] {
+  const { number, name, spec, disk, seed, console, monitor, pidFile } = vm;
   const threads = spec.threads === undefined ? "" : `,threads=${spec.threads}`;
   // The emulator can show hyper-threads only on an Intel processor.
   const emulated = threads === "" ? EMULATED_PROCESSOR : `${EMULATED_PROCESSOR},vendor=GenuineIntel`;
@@ -84,7 +84,7 @@ export function qemuCommand(vm: Emulation): readonly string[] {
     ...["-drive", `file=${disk},if=virtio,format=qcow2,cache=unsafe,discard=unmap,detect-zeroes=unmap`],
     ...["-drive", `file=${seed},if=virtio,format=raw,readonly=on`],
     ...["-netdev", `tap,id=lan,ifname=${TAP},script=no,downscript=no`],
-    ...["-device", `virtio-net-pci,netdev=lan,mac=${cardAddress(name)}`],
+    ...["-device", `virtio-net-pci,netdev=lan,mac=${nicAddress(name)}`],
     // Inbound SSH from the host only. There is no outbound access.
     ...["-netdev", `user,id=host,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort(number)}-:22`],
     ...["-device", `virtio-net-pci,netdev=host,mac=${hardwareAddress(`${name} host`)}`],
@@ -93,7 +93,7 @@ export function qemuCommand(vm: Emulation): readonly string[] {
 }
 
 /** Returns the MAC address of a VM's NIC. It differs from that of the machine's veth, which is a port on the same bridge. */
-export function cardAddress(name: string): string {
+export function nicAddress(name: string): string {
   return hardwareAddress(`${name} card`);
 }
 

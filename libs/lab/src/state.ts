@@ -13,7 +13,7 @@ export const DriverName = z.enum(["nspawn", "qemu"]);
 export type DriverName = z.infer<typeof DriverName>;
 
 /** The specification shared by all machines of an nspawn lab. */
-export const NspawnMake = z.object({
+export const NspawnSpec = z.object({
   driver: z.literal("nspawn"),
   /** The read-only layers of the machines' root, uppermost first. */
   layers: z.array(z.string()),
@@ -23,10 +23,10 @@ export const NspawnMake = z.object({
   /** The host directory that all machines see at /mnt/shared. */
   sharedFolder: z.string().optional(),
 });
-export type NspawnMake = z.infer<typeof NspawnMake>;
+export type NspawnSpec = z.infer<typeof NspawnSpec>;
 
 /** The specification shared by all machines of a QEMU lab. */
-export const QemuMake = z.object({
+export const QemuSpec = z.object({
   driver: z.literal("qemu"),
   /** The Debian tree whose QEMU runs them. */
   tools: z.string(),
@@ -41,7 +41,7 @@ export const QemuMake = z.object({
   /** "tcg" emulates and works anywhere. "kvm" is used only on explicit request. */
   accelerator: z.enum(["tcg", "kvm"]),
 });
-export type QemuMake = z.infer<typeof QemuMake>;
+export type QemuSpec = z.infer<typeof QemuSpec>;
 
 /** The IPv4 network of a lab that has a router. */
 export const LanSettings = z.object({
@@ -60,7 +60,7 @@ export const LabState = z.object({
   /** The host's boot ID. After a host reboot, none of the lab's machines is running. */
   bootId: z.string(),
   /** The machines' specification. */
-  make: z.discriminatedUnion("driver", [NspawnMake, QemuMake]),
+  make: z.discriminatedUnion("driver", [NspawnSpec, QemuSpec]),
   /** Absent if machines have only IPv6 link-local addresses. */
   lan: LanSettings.optional(),
   /** Partition groups. Machines in no group form one more group. Empty if the network is not partitioned. */

@@ -4,7 +4,7 @@ import {
   planFabric,
   type FabricAction,
   type FabricState,
-  type FabricWish,
+  type DesiredFabric,
   type Port,
 } from "../src/fabric.ts";
 import { hardwareAddress, labNames } from "../src/names.ts";
@@ -24,7 +24,7 @@ describe("planFabric", () => {
     ports: [...one.ports, { machine: 2, bridge: "br0", isUp: true }],
   };
   const connected = { groups: [], unplugged: [] };
-  const cases: { name: string; observed: FabricState; desired: FabricWish; expected: string[] }[] = [
+  const cases: { name: string; observed: FabricState; desired: DesiredFabric; expected: string[] }[] = [
     {
       name: "creates the fabric for the first machine",
       observed: NOTHING,
@@ -117,7 +117,7 @@ describe("planFabric", () => {
 });
 
 const numbers = fc.uniqueArray(fc.integer({ min: 1, max: 5 }));
-const desiredStates: fc.Arbitrary<FabricWish> = fc.record({
+const desiredStates: fc.Arbitrary<DesiredFabric> = fc.record({
   machines: numbers,
   groups: numbers.map((all) => (all.length < 2 ? [] : [all.slice(0, 1), all.slice(1)])),
   unplugged: numbers,
@@ -142,7 +142,7 @@ const states: fc.Arbitrary<FabricState> = fc
       .map((machine) => ({ machine, bridge: bridgeless ? undefined : bridges[0], isUp })),
   }));
 
-function groupOf(desired: FabricWish, machine: number): number {
+function groupOf(desired: DesiredFabric, machine: number): number {
   return desired.groups.findIndex((group) => group.includes(machine));
 }
 

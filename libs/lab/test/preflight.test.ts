@@ -1,9 +1,9 @@
 import { expect } from "chai";
-import { BYTES_PER_MACHINE, findProblems, type Demand, type HostFacts } from "../src/preflight.ts";
+import { BYTES_PER_MACHINE, findProblems, type Workload, type HostInfo } from "../src/preflight.ts";
 
 const GIB = 2 ** 30;
 
-const GOOD: HostFacts = {
+const GOOD: HostInfo = {
   isRoot: true,
   missingPrograms: [],
   hasOverlay: true,
@@ -18,11 +18,11 @@ const GOOD: HostFacts = {
   availableBytes: 6 * 2 ** 30,
 };
 
-const WORKLOAD: Demand = { driver: "nspawn", machines: 3 };
-const EMULATED: Demand = { driver: "qemu", machines: 3, memoryBytes: 2 * 2 ** 30 };
+const WORKLOAD: Workload = { driver: "nspawn", machines: 3 };
+const EMULATED: Workload = { driver: "qemu", machines: 3, memoryBytes: 2 * 2 ** 30 };
 
 describe("findProblems", () => {
-  const cases: { name: string; facts: Partial<HostFacts>; demand?: Demand; expected: string[] }[] = [
+  const cases: { name: string; facts: Partial<HostInfo>; demand?: Workload; expected: string[] }[] = [
     { name: "none on a good host", facts: {}, expected: [] },
     {
       name: "only the need for root if not root, because the other probes are meaningless",

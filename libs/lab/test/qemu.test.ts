@@ -2,20 +2,20 @@ import { spawnSync } from "node:child_process";
 import { expect } from "chai";
 import fc from "fast-check";
 import {
-  cardAddress,
+  nicAddress,
   findPanic,
   qemuCommand,
   quoteForShell,
   renderMetaData,
   renderUserData,
-  type Emulation,
+  type VirtualMachine,
 } from "../src/qemu.ts";
 import { hardwareAddress } from "../src/names.ts";
 
-const VM: Emulation = {
+const VM: VirtualMachine = {
   number: 2,
   name: "cos-lab-m2",
-  make: {
+  spec: {
     driver: "qemu",
     tools: "/tools",
     image: "/images/a",
@@ -42,7 +42,7 @@ describe("qemuCommand", () => {
     expect(argv.join(" ")).to.not.include("kvm");
   });
   it("uses KVM on request", () => {
-    const kvm = qemuCommand({ ...VM, make: { ...VM.make, accelerator: "kvm" } });
+    const kvm = qemuCommand({ ...VM, spec: { ...VM.spec, accelerator: "kvm" } });
     expect([valueOf(kvm, "-accel"), valueOf(kvm, "-cpu")]).to.deep.equal(["kvm", "host"]);
   });
   it("numbers SSH ports from 2223 and VNC ports from 5900, on the loopback address only", () => {
@@ -56,7 +56,7 @@ describe("qemuCommand", () => {
     expect(netdevs.find((netdev) => netdev.startsWith("tap,"))).to.include("script=no,downscript=no");
   });
   it("gives each machine's NIC a MAC address that differs from its veth's and from other machines'", () => {
-    const addresses = [hardwareAddress("cos-lab-m1"), cardAddress("cos-lab-m1"), cardAddress("cos-lab-m2")];
+    const addresses = [hardwareAddress("cos-lab-m1"), nicAddress("cos-lab-m1"), nicAddress("cos-lab-m2")];
     expect(new Set(addresses)).to.have.property("size", 3);
   });
 });

@@ -6,7 +6,7 @@ import { execa } from "execa";
 import { waitFor } from "@cluster-os/std/drivers";
 import { findTree } from "../src/drivers/artifact-files.ts";
 import { DEFAULT_LAN, LAN, Lab, LabError, type Machine, type UpOptions } from "../src/index.ts";
-import { findTraces, hostFacts } from "./snapshot.ts";
+import { findTraces, hostSnapshot } from "./snapshot.ts";
 
 const REPOSITORY = resolve(import.meta.dirname, "../../..");
 const TREE = "tools/root-tree/build.sh";
@@ -29,7 +29,7 @@ describe("a real lab", function () {
       return this.skip();
     }
     work = await mkdtemp(join(tmpdir(), "lab-test-"));
-    hostBefore = await hostFacts();
+    hostBefore = await hostSnapshot();
     lab = new Lab({ name: NAME, stateFolder: work });
     options = {
       driver: "nspawn",
@@ -257,7 +257,7 @@ describe("a real lab", function () {
     for (const pid of supervisors) process.kill(pid, "SIGKILL");
     expect(await lab.down()).to.equal(true);
     await expectNoTraces();
-    expect(await hostFacts()).to.deep.equal(hostBefore);
+    expect(await hostSnapshot()).to.deep.equal(hostBefore);
     expect((await readdir(work)).sort()).to.deep.equal(["layers", "probe", "probe.deb"]);
   });
 
@@ -272,7 +272,7 @@ describe("a real lab", function () {
       await upAndDie(dieAt);
       await lab.down();
       await expectNoTraces();
-      expect(await hostFacts()).to.deep.equal(hostBefore);
+      expect(await hostSnapshot()).to.deep.equal(hostBefore);
     });
   }
 
@@ -294,7 +294,7 @@ describe("a real lab", function () {
     expect(error).to.be.instanceOf(LabError);
     expect(String(error)).to.match(/m[12] exited before it booted/);
     await expectNoTraces();
-    expect(await hostFacts()).to.deep.equal(hostBefore);
+    expect(await hostSnapshot()).to.deep.equal(hostBefore);
   });
 
   describe("on a LAN", () => {

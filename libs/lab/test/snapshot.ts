@@ -67,7 +67,7 @@ async function loopDevices(isOurs: (text: string) => boolean): Promise<string[]>
 }
 
 /** Reads the host properties that a lab must never change. */
-export async function hostFacts(): Promise<object> {
+export async function hostSnapshot(): Promise<object> {
   const nullStat = await stat("/dev/null");
   const setting = (name: string): Promise<string> => readFile(`/proc/sys/${name}`, "utf8").catch(() => "");
   return {

@@ -92,7 +92,7 @@ export function redialPolicy({ redialInitialMs, redialMaxMs }: MembershipConfig)
  * Multiplies the response timeouts by `timeoutScale`, for slow hardware. Failures are detected that much
  * later, and slow members are not declared failed. The gossip interval does not change.
  */
-export function patientMembership(timeoutScale: number): Partial<MembershipConfig> {
+export function scaledMembershipConfig(timeoutScale: number): Partial<MembershipConfig> {
   if (timeoutScale === 1) return {};
   const longer = [
     ...(["probeIntervalMs", "probeTimeoutMs", "suspicionMs", "gossipToFailedMs"] as const),

@@ -6,11 +6,11 @@
 export { hostOf } from "./address.ts";
 export {
   defaultMembershipConfig,
-  patientMembership,
+  scaledMembershipConfig,
   plainSwimConfig,
   type MembershipConfig,
 } from "./config.ts";
-export type { Misconduct, Misdeed } from "./wire/misconduct.ts";
+export type { Misconduct, MisconductReport } from "./wire/misconduct.ts";
 export type { MembershipCounters } from "./counters.ts";
 export { NodeDescription, type Address, type Member, type MemberStatus } from "./table/member.ts";
 export { Membership } from "./membership.ts";
@@ -22,6 +22,7 @@ export type {
   MembershipOptions,
   RingKey,
 } from "./protocol.ts";
-export { rehearse } from "./rehearsal.ts";
+export { warmUp } from "./warm-up.ts";
 export { SOUND_RULES, type MembershipRules } from "./rules.ts";
 export { MEMBERSHIP_KIND, WIRE_VERSION } from "./wire/sealing.ts";
+export * from "./deprecated.ts";

@@ -221,7 +221,7 @@ export class Membership {
       this.#core.outbox.sendWithoutGossip(receiver, { kind: "gossip" }, corrections);
     // A state exchange already identifies the sender. A greeting in response to one could loop forever.
     const isUnknown = !this.#core.table.has(sender) && !body.kind.startsWith("sync-");
-    if (isUnknown) this.#exchange.greet(receiver);
+    if (isUnknown) this.#exchange.requestStatement(receiver);
   }
 
   /** Handles the message body. Returns whether `corrections` were sent along with a response. */

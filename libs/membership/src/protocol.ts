@@ -1,6 +1,6 @@
 import type { Identity, NodeId } from "@cluster-os/identity";
 import type { Instant, Rng } from "@cluster-os/std";
-import type { Misdeed } from "./wire/misconduct.ts";
+import type { MisconductReport } from "./wire/misconduct.ts";
 import type { MembershipConfig } from "./config.ts";
 import type { Address, Member, MemberStatus, NodeDescription } from "./table/member.ts";
 import type { MembershipRules } from "./rules.ts";
@@ -120,5 +120,5 @@ export type MembershipEffect =
       readonly ringKeyId: number;
     }
   /** A member sent something that a correct member never sends. Emitted once per member and kind. */
-  | Misdeed
+  | MisconductReport
   | { readonly kind: "message"; readonly from: NodeId; readonly topic: string; readonly body: Uint8Array };

@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import { Awareness } from "../src/detector/awareness.ts";
-import { defaultMembershipConfig as config, patientMembership } from "../src/config.ts";
+import { defaultMembershipConfig as config, scaledMembershipConfig } from "../src/config.ts";
 import { Suspicion, suspicionTimes } from "../src/detector/suspicion.ts";
 import { pushPullIntervalMs } from "../src/timing.ts";
 import { identityNumber } from "./mini-network.ts";
@@ -93,10 +93,10 @@ describe("the interval of anti-entropy", () => {
 
 describe("timeout scale", () => {
   it("extends response timeouts, keeps the gossip interval, and changes nothing at 1", () => {
-    expect(patientMembership(1)).to.deep.equal({});
+    expect(scaledMembershipConfig(1)).to.deep.equal({});
     const { probeTimeoutMs, suspicionMs, gossipIntervalMs } = {
       ...config,
-      ...patientMembership(10),
+      ...scaledMembershipConfig(10),
     };
     expect(probeTimeoutMs).to.equal(10 * config.probeTimeoutMs);
     expect(suspicionMs).to.equal(10 * config.suspicionMs);

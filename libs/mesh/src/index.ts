@@ -19,15 +19,22 @@ export { parseEndpoint } from "./endpoint.ts";
 export { hostNetworks, isRoutable, type HostNetwork, type HostNetworkFacts } from "./host-networks.ts";
 export { InMemoryWireGuard } from "./in-memory-wireguard.ts";
 export { planRotation, ROTATION_POLICY, type RotationObserved, type RotationPolicy } from "./key-rotation.ts";
-export { meshWish, type MeshMember, type MeshWish, type MeshWishInput, type PeerWish } from "./mesh-wish.ts";
-export { lookAtPath, smallerMtu, type PathCarries, type Ping } from "./path.ts";
+export {
+  desiredMesh,
+  type MeshMember,
+  type DesiredMesh,
+  type DesiredMeshInput,
+  type DesiredPeer,
+} from "./desired-mesh.ts";
+export { probePath, smallerMtu, type PathProbeResult, type Ping } from "./path.ts";
 export { planDevice } from "./plan-device.ts";
-export { placeOf, type BridgeFacts, type LinkPlace } from "./link-place.ts";
+export { linkScopeOf, type BridgeFacts, type LinkScope } from "./link-scope.ts";
 export {
   meshMtu,
   planLink,
   type LinkAction,
   type LinkRoute,
   type LinkState,
-  type LinkWish,
+  type DesiredLink,
 } from "./plan-link.ts";
+export * from "./deprecated.ts";

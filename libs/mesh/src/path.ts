@@ -1,5 +1,5 @@
 /** Which packets a mesh path delivers: all sizes, only small ones, or none. */
-export type PathCarries = "all" | "small" | "none";
+export type PathProbeResult = "all" | "small" | "none";
 
 /** Runs ping(8) with these arguments and returns whether there was a reply. Stops immediately when `signal` is aborted. */
 export type Ping = (args: readonly string[], signal?: AbortSignal) => Promise<boolean>;
@@ -15,12 +15,12 @@ const COMMON_MTUS = [1420, 1280];
 const PROBE_ARGS = ["-n", "-q", "-c", "5", "-i", "0.2", "-W", "2", "-M", "do"];
 
 /** Probes the path to a peer with packets of `bytes`, including headers, and with small packets if those get no reply. */
-export async function lookAtPath(
+export async function probePath(
   ping: Ping,
   address: string,
   bytes: number,
   signal?: AbortSignal,
-): Promise<PathCarries> {
+): Promise<PathProbeResult> {
   // Five packets, so that random loss is not mistaken for an MTU problem.
   const responds = (size: number): Promise<boolean> =>
     ping([...PROBE_ARGS, "-s", String(size - HEADERS_BYTES), address], signal);

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from "@cluster-os/std";
 import type { DeviceChange, DeviceState, PeerChange, PeerState } from "./device.ts";
 import { parseEndpoint } from "./endpoint.ts";
-import type { MeshWish, PeerWish } from "./mesh-wish.ts";
+import type { DesiredMesh, DesiredPeer } from "./desired-mesh.ts";
 
 /**
  * A session expires after this many milliseconds without a handshake: REJECT_AFTER_TIME in the WireGuard paper (section 6.1).
@@ -25,9 +25,9 @@ const SESSION_MS = 180_000;
  */
 export function planDevice(
   observed: DeviceState,
-  desired: MeshWish,
+  desired: DesiredMesh,
   wallTime: number,
-  previous?: MeshWish,
+  previous?: DesiredMesh,
 ): DeviceChange | undefined {
   const desiredPeers = byKey(desired.peers);
   const present = byKey(observed.peers);
@@ -57,7 +57,7 @@ export function planDevice(
   };
 }
 
-function planPeer(present: PeerState, desired: PeerWish, mayMove: boolean): PeerChange[] {
+function planPeer(present: PeerState, desired: DesiredPeer, mayMove: boolean): PeerChange[] {
   const { publicKey, endpoint, allowedIps, persistentKeepaliveS } = desired;
   const isAllowedCorrect = sameSet(present.allowedIps, allowedIps);
   const isKeepaliveCorrect = present.persistentKeepaliveS === persistentKeepaliveS;

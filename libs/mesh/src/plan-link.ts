@@ -16,7 +16,7 @@ export interface LinkRoute {
   readonly source?: string;
 }
 
-export interface LinkWish {
+export interface DesiredLink {
   readonly addressPlan: AddressPlan;
   readonly selfIndex: number;
   readonly mtu: number;
@@ -35,7 +35,7 @@ export type LinkAction =
  * a /32 and the routes use it as their source, so packets to peers, pods and services have the mesh address as source even on a
  * host without a default route.
  */
-export function planLink(observed: LinkState, desired: LinkWish): readonly LinkAction[] {
+export function planLink(observed: LinkState, desired: DesiredLink): readonly LinkAction[] {
   const source = meshAddress(desired.addressPlan, desired.selfIndex);
   const address = `${source}/32`;
   const { mesh, pods, services } = desired.addressPlan;

@@ -44,7 +44,7 @@ const ERRNO_HINTS: Readonly<Record<string, string>> = {
 };
 
 /** Throws unless the response reports success. */
-export function checkAnswer(name: string, response: string): void {
+export function checkResponse(name: string, response: string): void {
   const errno = /^errno=-?(\d+)$/m.exec(response)?.[1];
   if (errno === undefined) throw new WireGuardError(`the answer of WireGuard interface ${name} is cut off`);
   if (Number(errno) === 0) return;
@@ -61,7 +61,7 @@ export function parseState(
   response: string,
   publicKeyOf: (privateKey: Uint8Array) => Uint8Array,
 ): DeviceState {
-  checkAnswer(name, response);
+  checkResponse(name, response);
   let publicKey: Uint8Array | undefined;
   let listenPort = 0;
   const peers: PeerDraft[] = [];

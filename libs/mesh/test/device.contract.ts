@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { toHex } from "@cluster-os/std";
 import {
   chooseAddressPlan,
-  meshWish,
+  desiredMesh,
   parseEndpoint,
   planDevice,
   WireGuardError,
@@ -164,7 +164,7 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
         endpoint: `[fe80::${(at + 2).toString(16)}%eth0]:51820`,
       }));
       const own = { privateKey: key(8), publicKey, listenPort };
-      const desired = meshWish({
+      const desired = desiredMesh({
         addressPlan: chooseAddressPlan([]),
         selfIndex: 1,
         peers,

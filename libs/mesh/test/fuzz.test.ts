@@ -1,9 +1,9 @@
 import { expect } from "chai";
-import { fuzzAnswers } from "./fuzz.ts";
+import { fuzzResponses } from "./fuzz.ts";
 
 describe("corrupted responses of userspace WireGuard", () => {
   it("are parsed or rejected with a WireGuardError (a sample; `nx run @cluster-os/mesh:fuzz` takes a count)", () => {
-    const { read, refused } = fuzzAnswers(3_000, 1);
+    const { read, refused } = fuzzResponses(3_000, 1);
     expect(read).to.be.greaterThan(300);
     expect(refused).to.be.greaterThan(300);
   });

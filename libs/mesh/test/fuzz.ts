@@ -6,11 +6,11 @@
  * Every input must yield a device state or a {@link WireGuardError} that contains no key. The test suite runs a small sample.
  */
 import { randomInteger, seededRng, toHex, type Rng } from "@cluster-os/std";
-import { planDevice, WireGuardError, type DeviceState, type MeshWish } from "../src/index.ts";
+import { planDevice, WireGuardError, type DeviceState, type DesiredMesh } from "../src/index.ts";
 import { parseState } from "../src/uapi.ts";
 
 const SECRET = "5e".repeat(32);
-const EMPTY_MESH: MeshWish = {
+const EMPTY_MESH: DesiredMesh = {
   privateKey: new Uint8Array(32),
   publicKey: new Uint8Array(32),
   listenPort: 51820,
@@ -24,7 +24,7 @@ export interface FuzzCount {
 }
 
 /** Parses `count` corrupted responses. Throws, and quotes the input, if one is neither parsed nor rejected cleanly. */
-export function fuzzAnswers(count: number, seed: number): FuzzCount {
+export function fuzzResponses(count: number, seed: number): FuzzCount {
   const rng = seededRng(seed);
   const counts = { read: 0, refused: 0 };
   for (let run = 0; run < count; run += 1) {
@@ -114,5 +114,5 @@ function corrupt(text: string, rng: Rng): string {
 
 if (import.meta.main) {
   const [count = "1000000", seed = "1"] = process.argv.slice(2);
-  console.log(JSON.stringify({ seed: Number(seed), ...fuzzAnswers(Number(count), Number(seed)) }));
+  console.log(JSON.stringify({ seed: Number(seed), ...fuzzResponses(Number(count), Number(seed)) }));
 }

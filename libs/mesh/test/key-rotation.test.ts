@@ -2,12 +2,12 @@ import { expect } from "chai";
 import {
   chooseAddressPlan,
   InMemoryWireGuard,
-  meshWish,
+  desiredMesh,
   planDevice,
   planRotation,
   ROTATION_POLICY,
   type MeshMember,
-  type MeshWish,
+  type DesiredMesh,
 } from "../src/index.ts";
 import { publicKeyOf, testKey } from "./keys.ts";
 
@@ -48,8 +48,8 @@ describe("a peer whose key rotates", () => {
   const addressPlan = chooseAddressPlan([]);
   const [oldKey, nextKey] = [publicKeyOf(testKey(2)), publicKeyOf(testKey(20))];
   const allowedIps = ["10.86.0.2/32", "10.112.2.0/24"];
-  const desiredOf = (member: Partial<MeshMember>): MeshWish =>
-    meshWish({
+  const desiredOf = (member: Partial<MeshMember>): DesiredMesh =>
+    desiredMesh({
       addressPlan,
       selfIndex: 1,
       peers: [{ index: 2, wireguardKey: oldKey, endpoint: "192.0.2.2:51820", ...member }],
@@ -59,7 +59,7 @@ describe("a peer whose key rotates", () => {
       listenPort: 51_820,
     });
   const device = new InMemoryWireGuard(["cos0"], publicKeyOf);
-  const converge = async (desired: MeshWish) => {
+  const converge = async (desired: DesiredMesh) => {
     const change = planDevice(await device.get("cos0"), desired, 0);
     if (change) await device.configure("cos0", change);
     return change?.peers.map(({ kind, publicKey }) => [kind, publicKey]);
@@ -87,7 +87,7 @@ describe("a peer whose key rotates", () => {
 
   it("ignores an announced key that is another member's current key", () => {
     const impostor: MeshMember = { index: 3, wireguardKey: publicKeyOf(testKey(3)), nextKey: oldKey };
-    const { peers } = meshWish({
+    const { peers } = desiredMesh({
       addressPlan,
       selfIndex: 1,
       peers: [{ index: 2, wireguardKey: oldKey }, impostor],

@@ -9,11 +9,11 @@ import { waitFor } from "@cluster-os/std/drivers";
 
 const SOURCE = resolve(import.meta.dirname, "../../../tools/wireguard-go");
 /** The directory of wireguard-go's sockets. All network namespaces share it. */
-export const SOCKET_FOLDER = "/var/run/wireguard";
+export const SOCKET_DIRECTORY = "/var/run/wireguard";
 const PREFIX = "cos-mesh-test";
 
 /** Returns why the tests on real interfaces cannot run on this host, or undefined if they can. */
-export async function whyNotHere(): Promise<string | undefined> {
+export async function reasonToSkip(): Promise<string | undefined> {
   if (process.geteuid?.() !== 0) return "they create network namespaces: run them as root";
   return access("/dev/net/tun").then(
     () => undefined,
@@ -89,14 +89,14 @@ export class Lan implements AsyncDisposable {
       daemon.kill("SIGKILL");
       await once(daemon, "exit");
     }
-    await rm(join(SOCKET_FOLDER, `${device}.sock`), { force: true });
+    await rm(join(SOCKET_DIRECTORY, `${device}.sock`), { force: true });
   }
 
   async startDaemon({ namespace, device }: Pick<LanMachine, "namespace" | "device">): Promise<void> {
     const env = { ...process.env, WG_PROCESS_FOREGROUND: "1" };
     const daemon = spawn("ip", ["netns", "exec", namespace, this.#binary, device], { env, stdio: "ignore" });
     this.#daemons.set(device, daemon);
-    const socket = join(SOCKET_FOLDER, `${device}.sock`);
+    const socket = join(SOCKET_DIRECTORY, `${device}.sock`);
     await waitFor(() => access(socket).then(() => true), { what: socket, timeoutMs: 10_000 });
   }
 
@@ -133,8 +133,9 @@ async function removeLeftovers(): Promise<void> {
   for (const name of namespaces) {
     if (await isDead(new RegExp(`^${PREFIX}-(\\d+)-`).exec(name)?.[1])) await removeNamespace(name);
   }
-  for (const socket of await readdir(SOCKET_FOLDER).catch(() => [])) {
-    if (await isDead(/^cmt(\d+)-/.exec(socket)?.[1])) await rm(join(SOCKET_FOLDER, socket), { force: true });
+  for (const socket of await readdir(SOCKET_DIRECTORY).catch(() => [])) {
+    if (await isDead(/^cmt(\d+)-/.exec(socket)?.[1]))
+      await rm(join(SOCKET_DIRECTORY, socket), { force: true });
   }
 }
 
@@ -156,3 +157,10 @@ async function linkLocalOf(namespace: string): Promise<string | undefined> {
 export async function ip(...args: readonly string[]): Promise<string> {
   return (await execa("ip", args)).stdout;
 }
+
+export {
+  /** @deprecated Use `SOCKET_DIRECTORY`. */
+  SOCKET_DIRECTORY as SOCKET_FOLDER,
+  /** @deprecated Use `reasonToSkip`. */
+  reasonToSkip as whyNotHere,
+};

@@ -4,19 +4,19 @@ import { waitFor } from "@cluster-os/std/drivers";
 import {
   chooseAddressPlan,
   meshAddress,
-  meshWish,
+  desiredMesh,
   planDevice,
   planLink,
   type DeviceChange,
   type MeshMember,
-  type MeshWish,
+  type DesiredMesh,
 } from "../src/index.ts";
 import { IpLink, LinkError, UserspaceWireGuard } from "../src/drivers/index.ts";
 import { publicKeyOf, testKey } from "./keys.ts";
-import { buildWireGuardGo, ip, Lan, SOCKET_FOLDER, whyNotHere, type LanMachine } from "./lan.ts";
+import { buildWireGuardGo, ip, Lan, SOCKET_DIRECTORY, reasonToSkip, type LanMachine } from "./lan.ts";
 
 const addressPlan = chooseAddressPlan([]);
-const device = new UserspaceWireGuard({ socketFolder: SOCKET_FOLDER, publicKeyOf });
+const device = new UserspaceWireGuard({ socketFolder: SOCKET_DIRECTORY, publicKeyOf });
 const PORT = 51820;
 
 /** One node's part of the mesh, reconciled as bootstrap does it. */
@@ -28,7 +28,7 @@ class Node {
   linkLocal: string;
   /** Announced, but not yet in use. */
   nextKey: Uint8Array | undefined;
-  #previous: MeshWish | undefined;
+  #previous: DesiredMesh | undefined;
 
   constructor(machine: LanMachine, index: number) {
     this.machine = machine;
@@ -54,7 +54,7 @@ class Node {
   async converge(members: readonly MeshMember[]): Promise<DeviceChange | undefined> {
     const { privateKey, machine, index } = this;
     const keys = { privateKey, publicKey: publicKeyOf(privateKey) };
-    const desired = meshWish({
+    const desired = desiredMesh({
       addressPlan,
       selfIndex: index,
       peers: members,
@@ -90,7 +90,7 @@ class Node {
   }
 }
 
-const reason = await whyNotHere();
+const reason = await reasonToSkip();
 if (reason !== undefined) it(`a mesh of real interfaces is not tested here: ${reason}`);
 else {
   describe("a mesh of real interfaces on a LAN with only link-local addresses", function () {

@@ -6,7 +6,7 @@ import {
   chooseAddressPlan,
   InMemoryWireGuard,
   meshMtu,
-  meshWish,
+  desiredMesh,
   planDevice,
   planLink,
   type DeviceChange,
@@ -15,7 +15,7 @@ import {
   type LinkState,
   type MeshMember,
   type PeerState,
-  type PeerWish,
+  type DesiredPeer,
 } from "../src/index.ts";
 
 const addressPlan = chooseAddressPlan([]);
@@ -24,7 +24,7 @@ const keyOf = (text: string): Uint8Array => new Uint8Array(createHash("sha256").
 const publicKeyOf = (privateKey: Uint8Array): Uint8Array => keyOf(toHex(privateKey));
 const privateKey = keyOf("private");
 const desiredOf = (peers: readonly MeshMember[], unheard: readonly number[] = []) =>
-  meshWish({
+  desiredMesh({
     addressPlan,
     selfIndex: 1,
     peers,
@@ -391,7 +391,7 @@ const anyChange: fc.Arbitrary<DeviceChange> = fc.record(
   { requiredKeys: ["peers"] },
 );
 
-function comparable(peer: PeerState | PeerWish): object {
+function comparable(peer: PeerState | DesiredPeer): object {
   const { publicKey, endpoint, allowedIps, persistentKeepaliveS } = peer;
   return { publicKey: toHex(publicKey), endpoint, allowedIps: [...allowedIps].sort(), persistentKeepaliveS };
 }

@@ -2,7 +2,7 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { toHex } from "@cluster-os/std";
 import { WireGuardError, type DeviceState } from "../src/index.ts";
-import { checkAnswer, encodeChange, parseState } from "../src/uapi.ts";
+import { checkResponse, encodeChange, parseState } from "../src/uapi.ts";
 
 const key = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
 const same = (privateKey: Uint8Array): Uint8Array => privateKey;
@@ -91,7 +91,7 @@ describe("userspace protocol", () => {
   ];
   for (const [response, message] of failures) {
     it(`reports ${JSON.stringify(response)} as: ${message}`, () => {
-      expect(() => checkAnswer("cos0", response)).to.throw(WireGuardError, message);
+      expect(() => checkResponse("cos0", response)).to.throw(WireGuardError, message);
     });
   }
 

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect } from "chai";
 import { isUnderlayInterface, readInsideInterfaces } from "../src/drivers/index.ts";
-import { placeOf, type BridgeFacts, type LinkPlace } from "../src/index.ts";
+import { linkScopeOf, type BridgeFacts, type LinkScope } from "../src/index.ts";
 
 const guest = (name: string) => ({ name, isTap: false });
 const bridge = (...ports: BridgeFacts["ports"]): BridgeFacts => ({ hasDefaultRoute: false, ports });
@@ -12,7 +12,7 @@ const CASES: readonly {
   readonly what: string;
   readonly names: readonly string[];
   readonly bridge?: BridgeFacts;
-  readonly scope: LinkPlace;
+  readonly scope: LinkScope;
 }[] = [
   {
     what: "a NIC, a WiFi interface or a bond",
@@ -74,7 +74,7 @@ const CASES: readonly {
 describe("classifying an interface", () => {
   for (const { what, names, bridge: facts, scope } of CASES) {
     for (const name of names) {
-      it(`${what} (${name}): ${scope}`, () => expect(placeOf(name, facts)).to.equal(scope));
+      it(`${what} (${name}): ${scope}`, () => expect(linkScopeOf(name, facts)).to.equal(scope));
     }
   }
 });

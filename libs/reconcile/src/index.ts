@@ -6,6 +6,7 @@ export * from "./expectations.ts";
 export * from "./metrics.ts";
 export * from "./outcome.ts";
 export * from "./rate-limiter.ts";
-export * from "./sighting.ts";
+export * from "./heartbeat.ts";
 export * from "./trigger.ts";
 export * from "./work-queue.ts";
+export * from "./deprecated.ts";

@@ -83,7 +83,7 @@ export class Candidate {
     return this.#requestPromises(now);
   }
 
-  hear(from: ReplicaId, message: Message, now: Instant): Outcome | undefined {
+  receive(from: ReplicaId, message: Message, now: Instant): Outcome | undefined {
     if (message.kind === "blocks" && this.#stage === "fetching") this.#collector.receive(message.blocks, now);
     // Ignore promises for an earlier nomination.
     if (message.epoch !== this.nomination.epoch || this.#stage !== "asking") return undefined;
@@ -97,9 +97,9 @@ export class Candidate {
   }
 
   committed(now: Instant): Outcome | undefined {
-    const { shelf: localStore } = this.#context;
+    const { localStore } = this.#context;
     const goal = this.#chosen?.manifest;
-    this.#collector.diskIsFree(now);
+    this.#collector.onDiskIdle(now);
     if (this.#stage !== "fetching" || !goal || !localStore.newest) return undefined;
     const isAhead = comparePositions(localStore.newest, goal);
     if (isAhead === 0) this.#restore(goal);
@@ -128,7 +128,8 @@ export class Candidate {
     if (now < this.#requestAt) return undefined;
     if (this.#stage === "restoring" && this.#chosen?.manifest) {
       // Blocks that were found damaged in the meantime must be fetched from another replica.
-      if (this.#context.shelf.missing(this.#chosen.manifest).length > 0) return this.#requestPromises(now);
+      if (this.#context.localStore.missing(this.#chosen.manifest).length > 0)
+        return this.#requestPromises(now);
       this.#restore(this.#chosen.manifest);
       return undefined;
     }
@@ -163,7 +164,7 @@ export class Candidate {
 
   #choose(now: Instant): Outcome | undefined {
     if (this.nomination.isRecovery) return this.#recover();
-    const { rules, self, shelf: localStore } = this.#context;
+    const { rules, self, localStore } = this.#context;
     this.#responses.set(self, { report: localStore.report(self), manifest: localStore.newest });
     const reports = [...this.#responses.values()].map(({ report }) => report);
     const choice = newest(reports, this.nomination.replicas, rules);
@@ -191,7 +192,7 @@ export class Candidate {
   }
 
   #recover(): Outcome | undefined {
-    const { self, shelf: localStore } = this.#context;
+    const { self, localStore } = this.#context;
     this.#chosen = { manifest: localStore.newest, replicas: [self] };
     if (localStore.newest) return void this.#restore(localStore.newest);
     this.#stage = "done";
@@ -209,7 +210,7 @@ export class Candidate {
   }
 
   #fetch(manifest: Manifest, now: Instant): void {
-    const { shelf: localStore, self } = this.#context;
+    const { localStore, self } = this.#context;
     if (localStore.newest && comparePositions(localStore.newest, manifest) === 0)
       return this.#restore(manifest);
     this.#stage = "fetching";

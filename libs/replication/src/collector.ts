@@ -49,7 +49,7 @@ export class Collector {
   }
 
   /** Returns whether this snapshot is being fetched or is queued. */
-  collects(position: Position): boolean {
+  isCollecting(position: Position): boolean {
     return this.targets.some((manifest) => comparePositions(manifest, position) === 0);
   }
 
@@ -57,7 +57,7 @@ export class Collector {
     const current = this.#target;
     if (current && comparePositions(current.manifest, target.manifest) === 0) return;
     if (!current) return this.#start(target, now);
-    if (current.epoch < target.epoch && !this.#context.shelf.committing) return this.#start(target, now);
+    if (current.epoch < target.epoch && !this.#context.localStore.committing) return this.#start(target, now);
     if (!this.#next || comparePositions(this.#next.manifest, target.manifest) < 0) this.#next = target;
   }
 
@@ -73,7 +73,7 @@ export class Collector {
 
   receive(blocks: readonly Uint8Array[], now: Instant): void {
     if (!this.#target) return;
-    const { shelf: localStore, rules, config } = this.#context;
+    const { localStore, rules, config } = this.#context;
     if (this.#missing.size === 0) return;
     for (const bytes of blocks) {
       const hash = this.#identify(bytes, this.#missing, rules.isSound);
@@ -87,7 +87,7 @@ export class Collector {
   }
 
   /** Resumes after a commit has completed, whichever component requested it. */
-  diskIsFree(now: Instant): void {
+  onDiskIdle(now: Instant): void {
     if (this.#requestAt === Infinity && this.#commitAt === Infinity) this.#advance(now);
   }
 
@@ -121,7 +121,7 @@ export class Collector {
 
   #advance(now: Instant): void {
     const target = this.#target;
-    const { shelf: localStore } = this.#context;
+    const { localStore } = this.#context;
     if (!target) return;
     this.#requestAt = Infinity;
     if (this.#missing.size === 0) this.#missing = this.#missingOf(target.manifest);
@@ -134,7 +134,7 @@ export class Collector {
   }
 
   #missingOf(manifest: Manifest): Map<Hash, number> {
-    const { shelf: localStore } = this.#context;
+    const { localStore } = this.#context;
     return new Map([...blocksOf(manifest)].filter(([hash]) => !localStore.has(hash)));
   }
 

@@ -1,4 +1,4 @@
-import { MOST_HASHES } from "./message.ts";
+import { MAX_HASHES } from "./message.ts";
 
 /** Protocol timings, in milliseconds, and batch limits. */
 export interface ReplicationConfig {
@@ -42,7 +42,7 @@ export const defaultReplicationConfig: ReplicationConfig = {
   announceMs: 1_000,
   rescanMs: 5_000,
   diskRetryMs: 2_000,
-  blocksAtOnce: MOST_HASHES,
+  blocksAtOnce: MAX_HASHES,
   bytesAtOnce: 16 * 1024 * 1024,
   holdMs: 0,
   holdEveryMs: 500,

@@ -5,7 +5,7 @@ import type { ReplicaId } from "./manifest.ts";
 import type { Message } from "./message.ts";
 import type { ReplicationEffect } from "./protocol.ts";
 import type { ReplicationRules } from "./rules.ts";
-import type { Shelf } from "./shelf.ts";
+import type { LocalStore } from "./local-store.ts";
 
 /** State shared by the components of one replica. */
 export interface Context {
@@ -13,7 +13,7 @@ export interface Context {
   readonly name: string;
   readonly config: ReplicationConfig;
   readonly rules: ReplicationRules;
-  readonly shelf: Shelf;
+  readonly localStore: LocalStore;
   readonly hold: Hold;
   emit(...effects: readonly ReplicationEffect[]): void;
   /** Sets the error that the status reports. Undefined clears it. */

@@ -30,7 +30,7 @@ export class Follower {
   }
 
   /** Handles a message from the leader that this node follows. */
-  hear(from: ReplicaId, message: Message, now: Instant): void {
+  receive(from: ReplicaId, message: Message, now: Instant): void {
     switch (message.kind) {
       case "offer":
         // Skip a repeated offer. The leader resends it until it is stored, and decoding a large manifest is slow.
@@ -50,10 +50,10 @@ export class Follower {
   }
 
   committed(manifest: Manifest, now: Instant): void {
-    const { rules, shelf: localStore } = this.#context;
+    const { rules, localStore } = this.#context;
     // After promising a later epoch, the node must not acknowledge: its promise reported an older snapshot.
     if (rules.mayAcknowledge(manifest.epoch, localStore.promised)) this.#acknowledgeSnapshot(manifest);
-    this.#collector.diskIsFree(now);
+    this.#collector.onDiskIdle(now);
   }
 
   commitFailed(now: Instant): void {
@@ -78,8 +78,8 @@ export class Follower {
     const isStale = this.#granted?.epoch === epoch && at < this.#granted.at;
     // A leader may release its hold and request a new one. A release that arrives late, over a broken connection, must not cancel
     // the newer hold, which the leader relies on.
-    if (ms === 0) return isStale ? undefined : hold.end();
-    if (ms > config.holdMs || hold.isSought) return;
+    if (ms === 0) return isStale ? undefined : hold.release();
+    if (ms > config.holdMs || hold.isContested) return;
     if (!isStale) this.#granted = { epoch, at };
     hold.renew(leader, now + ms);
     send(this.#context, leader, { kind: "held", epoch, at });
@@ -87,15 +87,15 @@ export class Follower {
 
   /** Applies a difference. If its base is missing, reports the current position, and the leader later sends the full manifest. */
   #changed(from: ReplicaId, { epoch, base, sequence, difference }: Change, now: Instant): void {
-    const { shelf: localStore, rules } = this.#context;
-    if (this.#collector.collects({ epoch, sequence })) return;
+    const { localStore, rules } = this.#context;
+    if (this.#collector.isCollecting({ epoch, sequence })) return;
     const manifest = localStore.baseOf({ epoch, sequence: base });
     if (!manifest || reaches(localStore.newest, { epoch, sequence })) return this.#acknowledge();
     this.#offered(from, applyDifference(manifest, sequence, difference, rules), now);
   }
 
   #offered(from: ReplicaId, manifest: Manifest, now: Instant): void {
-    const { name, shelf: localStore, rules } = this.#context;
+    const { name, localStore, rules } = this.#context;
     if (manifest.name !== name || manifest.leader !== from || manifest.epoch !== localStore.promised) return;
     if (reaches(localStore.newest, manifest)) return this.#acknowledge();
     this.#collector.collect({ manifest, sources: [from], epoch: manifest.epoch }, now);
@@ -109,7 +109,7 @@ export class Follower {
 
   /** Reports this node's sequence in the promised epoch to the leader. */
   #acknowledge(): void {
-    const { shelf: localStore } = this.#context;
+    const { localStore } = this.#context;
     const { newest, leader, promised } = localStore;
     if (leader === undefined || leader === this.#context.self) return;
     const sequence = newest?.epoch === promised ? newest.sequence : 0;

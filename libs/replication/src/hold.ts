@@ -16,7 +16,7 @@ export class Hold {
   }
 
   /** Whether another candidate is waiting. Its nomination takes precedence, so the current leader's hold is no longer renewed. */
-  get isSought(): boolean {
+  get isContested(): boolean {
     return this.#isContested;
   }
 
@@ -32,16 +32,16 @@ export class Hold {
   }
 
   /** Releases the hold, because the leader's service has stopped. */
-  end(): void {
+  release(): void {
     this.#until = -Infinity;
   }
 
-  seek(): void {
+  contest(): void {
     this.#isContested = true;
   }
 
   /** Clears `isContested` when a new epoch is promised. */
-  begin(): void {
+  startEpoch(): void {
     this.#isContested = false;
   }
 }

@@ -35,9 +35,9 @@ export type {
   ReplicationRole,
   ReplicationStatus,
 } from "./protocol.ts";
-export type { KeptPromise } from "./store/kept-promise.ts";
+export type { StoredPromise } from "./store/stored-promise.ts";
 export {
-  isKept,
+  isReplicatedPath,
   mayVanish,
   plainReadingOrder,
   planReading,
@@ -49,16 +49,17 @@ export { nextReplicas, type SetChange } from "./replica-set.ts";
 export { Replication } from "./replication.ts";
 export { SOUND_RULES, type ReplicationRules } from "./rules.ts";
 export { EMPTY_INVENTORY, takeInventory, type Inventory, type StoreContents } from "./store/inventory.ts";
-export { PromiseError } from "./store/kept-promise.ts";
+export { PromiseError } from "./store/stored-promise.ts";
 export {
-  BLOCKS_FOLDER,
+  BLOCKS_DIRECTORY,
   blockPath,
-  foundingSteps,
-  MANIFESTS_FOLDER,
+  createStoreSteps,
+  MANIFESTS_DIRECTORY,
   PROMISE_FILE,
   type DiskStep,
 } from "./store/layout.ts";
 export { StorePlanner } from "./store/planner.ts";
 export { MemoryStore } from "./store/memory.ts";
 export { StoreError, type Store } from "./store/store.ts";
-export { MemoryNetwork, type Hearer, type Transport } from "./transport.ts";
+export { MemoryNetwork, type MessageListener, type Transport } from "./transport.ts";
+export * from "./deprecated.ts";

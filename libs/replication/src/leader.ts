@@ -6,14 +6,14 @@ import type { Message } from "./message.ts";
 import type { Position } from "./position.ts";
 import type { ReplicationRole, ReplicationStatus } from "./protocol.ts";
 import { Progress } from "./progress.ts";
-import type { Readings } from "./readings.ts";
-import { Tenure } from "./tenure.ts";
+import type { ScanScheduler } from "./scan-scheduler.ts";
+import { LeaderTerm } from "./leader-term.ts";
 
 export interface LeaderOptions {
   readonly context: Context;
   readonly epoch: number;
   readonly replicas: readonly ReplicaId[];
-  readonly readings: Readings;
+  readonly scans: ScanScheduler;
   readonly now: Instant;
 }
 
@@ -24,7 +24,7 @@ export interface LeaderOptions {
 export class Leader {
   readonly epoch: number;
   readonly #context: Context;
-  readonly #scans: Readings;
+  readonly #scans: ScanScheduler;
   #replicas: readonly ReplicaId[];
   #desiredReplicas: readonly ReplicaId[] | undefined;
   /** The newest snapshot of this epoch on the local disk. */
@@ -35,18 +35,18 @@ export class Leader {
   /** Snapshots that are committed locally but not yet acknowledged, oldest first. */
   #unacknowledged: readonly Manifest[] = [];
   #acknowledged: Manifest | undefined;
-  #term: Tenure;
+  #term: LeaderTerm;
   #mustCommit = true;
   readonly #progress: Progress;
   #announceAt: Instant = Infinity;
 
-  constructor({ context, epoch, replicas, readings: scans, now }: LeaderOptions) {
+  constructor({ context, epoch, replicas, scans, now }: LeaderOptions) {
     this.#context = context;
     this.epoch = epoch;
     this.#replicas = replicas;
     this.#scans = scans;
     this.#progress = new Progress(context);
-    this.#term = new Tenure(context, epoch, now);
+    this.#term = new LeaderTerm(context, epoch, now);
   }
 
   get isLeading(): boolean {
@@ -87,19 +87,19 @@ export class Leader {
   }
 
   /** Starts from a restored snapshot. The first snapshot of this epoch has the same entries and names the new leader. */
-  beginWith(manifest: Manifest, now: Instant): void {
+  startFromSnapshot(manifest: Manifest, now: Instant): void {
     this.#scans.start(now);
     this.#commit(manifest.entries, this.#replicas, now);
   }
 
   /** Starts by scanning the local directory, when this node already led the epoch or no snapshot exists. */
-  beginAsItLies(now: Instant): void {
+  startFromDirectory(now: Instant): void {
     this.#scans.start(now);
     this.#scans.changed(now);
     this.#scan(now);
   }
 
-  wish(replicas: readonly ReplicaId[], now: Instant): void {
+  setDesiredReplicas(replicas: readonly ReplicaId[], now: Instant): void {
     this.#desiredReplicas = replicas;
     this.#announceAt = Math.min(this.#announceAt, now);
     this.#changeSet(now);
@@ -117,7 +117,7 @@ export class Leader {
     this.#committed = manifest;
     this.#mustCommit = false;
     this.#unacknowledged = [...this.#unacknowledged, manifest];
-    this.#progress.sealed(manifest, this.#others(), now);
+    this.#progress.committed(manifest, this.#others(), now);
     this.#announceAt = now + this.#context.config.retryMs;
     this.#countAcknowledgements(now);
   }
@@ -135,13 +135,13 @@ export class Leader {
   /** Starts a new term in the same epoch after a release, and requests holds again. */
   reclaim(now: Instant): void {
     // The new term must start later than any hold request of the previous one.
-    if (this.#term.hasEnded) this.#term = new Tenure(this.#context, this.epoch, now + 1);
+    if (this.#term.hasEnded) this.#term = new LeaderTerm(this.#context, this.epoch, now + 1);
   }
 
-  hear(from: ReplicaId, message: Message, now: Instant): void {
+  receive(from: ReplicaId, message: Message, now: Instant): void {
     if (message.epoch !== this.epoch) return;
     if (message.kind === "held") {
-      this.#term.hear(from, message.at, this.#acknowledged?.replicas, now);
+      this.#term.receive(from, message.at, this.#acknowledged?.replicas, now);
       return this.#changeSet(now);
     }
     if (message.kind !== "ack") return;
@@ -169,11 +169,11 @@ export class Leader {
   }
 
   #scan(now: Instant): void {
-    if (!this.#committing) this.#scans.readIfDue(now, this.#paceAt);
+    if (!this.#committing) this.#scans.scanIfDue(now, this.#paceAt);
   }
 
   #commit(entries: readonly Entry[], replicas: readonly ReplicaId[], now: Instant): void {
-    const { self, name, shelf: localStore } = this.#context;
+    const { self, name, localStore } = this.#context;
     // Do not reuse the sequence of a locally damaged snapshot of this epoch, because another replica may have it.
     const lost = localStore.lost?.epoch === this.epoch ? localStore.lost.sequence : 0;
     const sequence = Math.max(localStore.newest?.sequence ?? 0, lost) + 1;
@@ -183,7 +183,7 @@ export class Leader {
   }
 
   #tryCommit(now: Instant): void {
-    const { shelf: localStore } = this.#context;
+    const { localStore } = this.#context;
     if (!this.#committing || localStore.committing || this.#commitAt !== Infinity) return;
     if (localStore.missing(this.#committing).length === 0)
       return this.#context.emit(localStore.commit(this.#committing));
@@ -241,11 +241,11 @@ export class Leader {
       !committed ||
       this.#committing ||
       this.#unacknowledged.length > 0 ||
-      this.#scans.isReading
+      this.#scans.isScanning
     )
       return;
     if (!this.#term.isCoveredBy(committed.replicas)) return;
-    const current = this.#progress.keepers(committed.sequence);
+    const current = this.#progress.holdersOf(committed.sequence);
     const change = {
       now: committed.replicas,
       wish: this.#desiredReplicas,

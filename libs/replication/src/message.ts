@@ -47,7 +47,7 @@ export class MessageError extends Error {
 
 const VERSION = 1;
 /** The maximum number of hashes in one `want` message. */
-export const MOST_HASHES = 1024;
+export const MAX_HASHES = 1024;
 
 const Epoch = z.int().min(1);
 const Sequence = z.int().min(0);
@@ -66,7 +66,7 @@ const Body = z.union([
   z.tuple([z.literal("hold"), Epoch, Milliseconds, Milliseconds]),
   z.tuple([z.literal("held"), Epoch, Milliseconds]),
   z.tuple([z.literal("ack"), Epoch, Sequence]),
-  z.tuple([z.literal("want"), Epoch, z.array(Raw).max(MOST_HASHES)]),
+  z.tuple([z.literal("want"), Epoch, z.array(Raw).max(MAX_HASHES)]),
   z.tuple([z.literal("blocks"), Epoch, z.array(Bytes)]),
 ]);
 const Wire = z.tuple([z.literal(VERSION), z.string().min(1).max(64), Body]);

@@ -40,12 +40,12 @@ export class Progress {
   }
 
   /** Returns the replicas that have this sequence or a later one. */
-  keepers(sequence: number): readonly ReplicaId[] {
+  holdersOf(sequence: number): readonly ReplicaId[] {
     return [...this.#stored].flatMap(([replica, stored]) => (stored >= sequence ? [replica] : []));
   }
 
   /** Records that the leader has committed a snapshot locally, and offers it to the followers. */
-  sealed(manifest: Manifest, others: readonly ReplicaId[], now: Instant): void {
+  committed(manifest: Manifest, others: readonly ReplicaId[], now: Instant): void {
     this.#recent = [...this.#recent, manifest].slice(-RECENT);
     this.#stored.set(this.#context.self, manifest.sequence);
     for (const replica of others) this.#offer(replica, now);

@@ -28,8 +28,8 @@ export class Promises {
    * Evaluates the epoch of a leader or candidate, and sends the `refusal` or `wait` if it is rejected. "new" means that the
    * caller must still grant the promise.
    */
-  judge(from: ReplicaId, epoch: number, now: Instant): "followed" | "new" | "refused" | "pending" {
-    const { shelf: localStore, rules, hold } = this.#context;
+  evaluate(from: ReplicaId, epoch: number, now: Instant): "followed" | "new" | "refused" | "pending" {
+    const { localStore, rules, hold } = this.#context;
     const { promised, leader } = localStore;
     const isPromisedToOther = epoch === promised && leader !== from;
     if (isPromisedToOther || rules.isRefused(epoch, promised)) {
@@ -39,21 +39,21 @@ export class Promises {
     if (epoch === promised) return this.#pending?.epoch === epoch ? "pending" : "followed";
     const ms = hold.waitMs(from, now);
     if (ms === 0) return "new";
-    hold.seek();
+    hold.contest();
     send(this.#context, from, { kind: "wait", epoch, ms });
     return "refused";
   }
 
   /** Grants a promise. It takes effect immediately, but is sent only once it is on disk. */
-  give(pending: Pending): void {
-    const { shelf: localStore, hold } = this.#context;
+  grant(pending: Pending): void {
+    const { localStore, hold } = this.#context;
     this.#pending = pending;
-    hold.begin();
+    hold.startEpoch();
     this.#context.emit(localStore.promise({ epoch: pending.epoch, leader: pending.from }));
   }
 
   /** Handles a promise reaching the disk. Returns the request that waited for it, unless a later promise has replaced it. */
-  given(epoch: number): Pending | undefined {
+  persisted(epoch: number): Pending | undefined {
     const pending = this.#pending;
     if (pending?.epoch !== epoch) return undefined;
     this.#pending = undefined;
@@ -61,8 +61,8 @@ export class Promises {
   }
 
   /** Sends the promise, with this replica's newest snapshot, which the candidate needs for its choice. */
-  answer(to: ReplicaId, epoch: number): void {
-    const { lost, newest } = this.#context.shelf;
+  sendPromise(to: ReplicaId, epoch: number): void {
+    const { lost, newest } = this.#context.localStore;
     const manifest = newest && encodeManifest(newest);
     send(this.#context, to, { kind: "promise", epoch, manifest, lost });
   }

@@ -7,7 +7,7 @@ import type { ReplicaReport } from "./replica-report.ts";
 import type { Position } from "./position.ts";
 import type { ReplicationRules } from "./rules.ts";
 import type { Inventory } from "./store/inventory.ts";
-import type { KeptPromise } from "./store/kept-promise.ts";
+import type { StoredPromise } from "./store/stored-promise.ts";
 
 export interface ReplicationOptions {
   readonly self: ReplicaId;
@@ -73,7 +73,7 @@ export type ReplicationInput =
 export type ReplicationEffect =
   | { readonly kind: "send"; readonly to: ReplicaId; readonly message: Message }
   /** Persist the promise to reject lower epochs and other leaders of this epoch. Respond with `promised`. */
-  | { readonly kind: "promise"; readonly promise: KeptPromise }
+  | { readonly kind: "promise"; readonly promise: StoredPromise }
   /** Write a block. It need not be durable before `commit`. */
   | { readonly kind: "put"; readonly hash: Hash; readonly bytes: Uint8Array }
   /** Make all written blocks durable, and then the manifest. Respond with `committed` or `commit-failed`. */

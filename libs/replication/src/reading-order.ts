@@ -81,7 +81,7 @@ export function planReading(
   const required = before.filter((path) => order.lasting.test(path));
   const paths = new Set([...files, ...required].map((path) => originalOf(order, path)));
   const stages = Array.from({ length: order.stages.length + 1 }, (): string[] => []);
-  for (const path of paths) if (isKept(order, path)) stages[stageOf(order, path)]?.push(path);
+  for (const path of paths) if (isReplicatedPath(order, path)) stages[stageOf(order, path)]?.push(path);
   return stages.flatMap((stage) =>
     // Try the original name again after each fallback, because the file may be back by then.
     stage.sort(compareText).map((path) => ({
@@ -91,7 +91,7 @@ export function planReading(
   );
 }
 
-export function isKept(order: ReadingOrder, path: string): boolean {
+export function isReplicatedPath(order: ReadingOrder, path: string): boolean {
   return !order.excluded.test(path);
 }
 

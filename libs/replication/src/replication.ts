@@ -19,9 +19,9 @@ import type {
   ReplicationStatus,
 } from "./protocol.ts";
 import { Promises } from "./promises.ts";
-import { Readings } from "./readings.ts";
+import { ScanScheduler } from "./scan-scheduler.ts";
 import { SOUND_RULES } from "./rules.ts";
-import { Shelf } from "./shelf.ts";
+import { LocalStore } from "./local-store.ts";
 
 /**
  * The replication state machine of one node. It does no I/O: `step(input, now)` returns the effects to execute, in order. Call it
@@ -30,8 +30,8 @@ import { Shelf } from "./shelf.ts";
  */
 export class Replication {
   readonly #context: Context;
-  readonly #localStore: Shelf;
-  readonly #scans: Readings;
+  readonly #localStore: LocalStore;
+  readonly #scans: ScanScheduler;
   readonly #promises: Promises;
   readonly #follower: Follower;
   #candidate: Candidate | undefined;
@@ -45,18 +45,18 @@ export class Replication {
   constructor(options: ReplicationOptions) {
     const rules = { ...SOUND_RULES, ...options.rules };
     const config = { ...defaultReplicationConfig, ...options.config };
-    this.#localStore = new Shelf(options.inventory, rules);
+    this.#localStore = new LocalStore(options.inventory, rules);
     this.#context = {
       self: options.self,
       name: options.name,
       config,
       rules,
-      shelf: this.#localStore,
+      localStore: this.#localStore,
       hold: new Hold(this.#localStore.leader, options.now + rules.quietMs(config.holdMs)),
       emit: (...effects) => void this.#effects.push(...effects),
       complain: (trouble) => void (this.#trouble = trouble),
     };
-    this.#scans = new Readings(this.#context);
+    this.#scans = new ScanScheduler(this.#context);
     this.#promises = new Promises(this.#context);
     this.#follower = new Follower(this.#context);
   }
@@ -115,7 +115,7 @@ export class Replication {
         return this.#stepDown();
       case "wish-replicas":
         this.#desiredReplicas = input.replicas;
-        return this.#leader?.wish(input.replicas, now);
+        return this.#leader?.setDesiredReplicas(input.replicas, now);
       case "message":
         return this.#receive(input.from, input.message, now);
       case "changed":
@@ -178,18 +178,18 @@ export class Replication {
     const { hold, self } = this.#context;
     const waitMs = hold.waitMs(self, now);
     if (waitMs > 0) {
-      hold.seek();
+      hold.contest();
       this.#successor = candidate;
       return candidate.postpone(waitMs, now);
     }
     this.#successor = undefined;
     this.#candidate = candidate;
-    this.#promises.give({ epoch: candidate.nomination.epoch, from: self, message: undefined });
+    this.#promises.grant({ epoch: candidate.nomination.epoch, from: self, message: undefined });
   }
 
   /** Resumes an epoch that this node led before it stopped. The epoch has no other leader, so the local directory is current. */
   #resume({ epoch, replicas }: Manifest, now: Instant): void {
-    this.#lead(epoch, replicas, now).beginAsItLies(now);
+    this.#lead(epoch, replicas, now).startFromDirectory(now);
     this.#applyDesiredReplicas(now);
   }
 
@@ -198,19 +198,19 @@ export class Replication {
     if (!outcome || !candidate) return;
     this.#candidate = undefined;
     const leader = this.#lead(candidate.nomination.epoch, outcome.replicas, now);
-    if (outcome.manifest) leader.beginWith(outcome.manifest, now);
-    else leader.beginAsItLies(now);
+    if (outcome.manifest) leader.startFromSnapshot(outcome.manifest, now);
+    else leader.startFromDirectory(now);
     this.#applyDesiredReplicas(now);
   }
 
   #lead(epoch: number, replicas: readonly ReplicaId[], now: Instant): Leader {
     this.#follower.stop();
-    this.#leader = new Leader({ context: this.#context, epoch, replicas, readings: this.#scans, now });
+    this.#leader = new Leader({ context: this.#context, epoch, replicas, scans: this.#scans, now });
     return this.#leader;
   }
 
   #applyDesiredReplicas(now: Instant): void {
-    if (this.#desiredReplicas) this.#leader?.wish(this.#desiredReplicas, now);
+    if (this.#desiredReplicas) this.#leader?.setDesiredReplicas(this.#desiredReplicas, now);
   }
 
   #receive(from: ReplicaId, message: Message, now: Instant): void {
@@ -225,15 +225,15 @@ export class Replication {
         return this.#refused(from, message.epoch, message.promised);
       case "wait":
       case "promise":
-        return this.#takeOver(this.#candidate?.hear(from, message, now), now);
+        return this.#takeOver(this.#candidate?.receive(from, message, now), now);
       case "held":
       case "ack":
-        return this.#leader?.hear(from, message, now);
+        return this.#leader?.receive(from, message, now);
       case "want":
         return this.#supply(from, message.epoch, message.hashes);
       case "blocks":
-        if (this.#candidate) return this.#takeOver(this.#candidate.hear(from, message, now), now);
-        return this.#leader ? undefined : this.#follower.hear(from, message, now);
+        if (this.#candidate) return this.#takeOver(this.#candidate.receive(from, message, now), now);
+        return this.#leader ? undefined : this.#follower.receive(from, message, now);
       default:
         message satisfies never;
     }
@@ -241,21 +241,21 @@ export class Replication {
 
   #checkEpoch(from: ReplicaId, message: Message, now: Instant): void {
     const { epoch } = message;
-    const decision = this.#promises.judge(from, epoch, now);
+    const decision = this.#promises.evaluate(from, epoch, now);
     if (decision === "followed") return this.#handleAccepted(from, message, now);
     if (decision !== "new") return;
     this.#depose(`${from} leads epoch ${epoch}`);
     this.#follower.stop();
-    this.#promises.give({ epoch, from, message });
+    this.#promises.grant({ epoch, from, message });
   }
 
   #handleAccepted(from: ReplicaId, message: Message, now: Instant): void {
-    if (message.kind === "promise-request") this.#promises.answer(from, message.epoch);
-    else this.#follower.hear(from, message, now);
+    if (message.kind === "promise-request") this.#promises.sendPromise(from, message.epoch);
+    else this.#follower.receive(from, message, now);
   }
 
   #promised(epoch: number, now: Instant): void {
-    const pending = this.#promises.given(epoch);
+    const pending = this.#promises.persisted(epoch);
     if (!pending) return;
     if (pending.message) this.#handleAccepted(pending.from, pending.message, now);
     else this.#takeOver(this.#candidate?.promised(now), now);
@@ -287,7 +287,7 @@ export class Replication {
     else if (this.#candidate) this.#takeOver(this.#candidate.committed(now), now);
     else this.#follower.committed(manifest, now);
     const targets = (this.#leader ?? this.#candidate ?? this.#follower).targets;
-    this.#context.emit(...this.#localStore.tidy(targets));
+    this.#context.emit(...this.#localStore.collectGarbage(targets));
   }
 
   #commitFailed(reason: string, now: Instant): void {

@@ -1,7 +1,7 @@
 import type { ReplicaId } from "./manifest.ts";
 
 /** Receives a message from another replica. */
-export type Hearer = (from: ReplicaId, bytes: Uint8Array) => void;
+export type MessageListener = (from: ReplicaId, bytes: Uint8Array) => void;
 
 /**
  * Connects replicas. Messages can be lost or delayed but not altered, and `from` is authenticated. Messages from one node to
@@ -11,17 +11,17 @@ export interface Transport {
   /** Sends a message without blocking or throwing. A message that cannot be sent is dropped. */
   send(to: ReplicaId, bytes: Uint8Array): void;
   /** Adds a listener. Every listener receives all messages and filters them by directory name. */
-  listen(listener: Hearer): Disposable;
+  listen(listener: MessageListener): Disposable;
 }
 
 /** Connects replicas within one process. */
 export class MemoryNetwork {
-  readonly #listeners = new Map<ReplicaId, Set<Hearer>>();
+  readonly #listeners = new Map<ReplicaId, Set<MessageListener>>();
   /** Replicas that are partitioned from all others. */
   readonly away = new Set<ReplicaId>();
 
   join(self: ReplicaId): Transport {
-    const own = new Set<Hearer>();
+    const own = new Set<MessageListener>();
     this.#listeners.set(self, own);
     return {
       send: (to, bytes) => {

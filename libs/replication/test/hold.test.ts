@@ -20,10 +20,10 @@ describe("a majority's hold for its leader", () => {
   it("lasts for the full duration from the last request", () => {
     const cluster = clusterWithLeader();
     expect(heldUntil(cluster)).to.be.within(cluster.now + 6400, cluster.now + 7000);
-    cluster.away.add("b");
+    cluster.partitioned.add("b");
     cluster.pass(60_000);
     expect(heldUntil(cluster), "two of three").to.be.within(cluster.now + 6400, cluster.now + 7000);
-    cluster.away.add("c");
+    cluster.partitioned.add("c");
     const before = heldUntil(cluster);
     cluster.pass(5000);
     expect(heldUntil(cluster), "alone").to.equal(before);
@@ -37,21 +37,21 @@ describe("a majority's hold for its leader", () => {
 
   it("counts from the request, however late the response arrives", () => {
     const cluster = clusterWithLeader();
-    cluster.loses = (_from, _to, { kind }) => kind === "hold" || kind === "held";
+    cluster.drops = (_from, _to, { kind }) => kind === "hold" || kind === "held";
     const [before = 0, at] = [heldUntil(cluster), cluster.now];
     cluster.pass(3000);
-    cluster.give("a", { kind: "message", from: "b", message: { kind: "held", epoch: 1, at } });
+    cluster.step("a", { kind: "message", from: "b", message: { kind: "held", epoch: 1, at } });
     expect(heldUntil(cluster)).to.equal(Math.max(before, at + 7000));
     // A response with a future timestamp matches no request.
     const early = { kind: "held", epoch: 1, at: cluster.now + 1 } as const;
-    cluster.give("a", { kind: "message", from: "c", message: early });
+    cluster.step("a", { kind: "message", from: "c", message: early });
     expect(heldUntil(cluster)).to.equal(Math.max(before, at + 7000));
   });
 
   it("lets another node lead as soon as it expires", () => {
     const cluster = clusterWithLeader();
     const until = heldUntil(cluster) ?? 0;
-    cluster.away.add("a");
+    cluster.partitioned.add("a");
     cluster.lead("b", { epoch: 2, mayFound: false });
     cluster.pass(until - cluster.now - MARGIN_MS);
     expect(leads(cluster, "b")).to.equal(false);
@@ -84,7 +84,7 @@ describe("a majority's hold for its leader", () => {
 
   it("does not stop replication to a waiting candidate", () => {
     const cluster = clusterWithLeader();
-    cluster.away.add("c");
+    cluster.partitioned.add("c");
     cluster.lead("b", { epoch: 2, mayFound: false });
     cluster.write("a", "job_state", "the last");
     cluster.pass(2000);
@@ -96,7 +96,7 @@ describe("a majority's hold for its leader", () => {
 
   it("does not delay the next leader after a release", () => {
     const cluster = clusterWithLeader();
-    cluster.give("a", { kind: "release" });
+    cluster.step("a", { kind: "release" });
     cluster.settle();
     expect(heldUntil(cluster)).to.equal(undefined);
     cluster.lead("b", { epoch: 2, mayFound: false });
@@ -107,16 +107,16 @@ describe("a majority's hold for its leader", () => {
   it("is requested again when the leader resumes its epoch after a release, and earlier responses are ignored", () => {
     const cluster = clusterWithLeader();
     const at = cluster.now;
-    cluster.give("a", { kind: "release" });
+    cluster.step("a", { kind: "release" });
     cluster.settle();
     expect(cluster.of("a").replication.status().isReleased).to.equal(true);
-    cluster.loses = (_from, _to, { kind }) => kind === "hold";
+    cluster.drops = (_from, _to, { kind }) => kind === "hold";
     cluster.lead("a", { epoch: 1, replicas: SET });
     cluster.pass(1000);
     for (const from of ["b", "c"])
-      cluster.give("a", { kind: "message", from, message: { kind: "held", epoch: 1, at } });
+      cluster.step("a", { kind: "message", from, message: { kind: "held", epoch: 1, at } });
     expect(heldUntil(cluster), "after responses from before the release").to.equal(undefined);
-    cluster.loses = () => false;
+    cluster.drops = () => false;
     cluster.pass(1000);
     expect(heldUntil(cluster)).to.be.above(cluster.now + 6000);
     expect(cluster.of("a").replication.status()).to.not.have.property("isReleased");
@@ -125,12 +125,12 @@ describe("a majority's hold for its leader", () => {
   it("is not cancelled by a late release that precedes a new request", () => {
     const cluster = clusterWithLeader();
     const message = { kind: "hold", epoch: 1, at: cluster.now, ms: 0 } as const;
-    cluster.give("a", { kind: "release" });
+    cluster.step("a", { kind: "release" });
     cluster.lead("a", { epoch: 1, replicas: SET });
     cluster.pass(1000);
     const until = heldUntil(cluster) ?? expect.fail("the leader has no hold");
-    cluster.away.add("a");
-    for (const id of ["b", "c"]) cluster.give(id, { kind: "message", from: "a", message });
+    cluster.partitioned.add("a");
+    for (const id of ["b", "c"]) cluster.step(id, { kind: "message", from: "a", message });
     cluster.lead("b", { epoch: 2, mayFound: false });
     cluster.pass(until - cluster.now - MARGIN_MS);
     expect(leads(cluster, "b")).to.equal(false);
@@ -147,7 +147,7 @@ describe("a majority's hold for its leader", () => {
 
   it("is honored for the full duration after a restart", () => {
     const cluster = clusterWithLeader();
-    cluster.away.add("a");
+    cluster.partitioned.add("a");
     for (const id of ["b", "c"]) cluster.restart(id);
     const { now } = cluster;
     cluster.lead("b", { epoch: 2, mayFound: false });
@@ -162,13 +162,13 @@ describe("a majority's hold for its leader", () => {
     cluster.lead("a", { epoch: 1, replicas: SET });
     cluster.pass(1000);
     // d and e store every snapshot but receive no hold requests.
-    cluster.loses = (_from, to, { kind }) => kind === "hold" && (to === "d" || to === "e");
-    cluster.give("a", { kind: "wish-replicas", replicas: ["a", "d", "e"] });
+    cluster.drops = (_from, to, { kind }) => kind === "hold" && (to === "d" || to === "e");
+    cluster.step("a", { kind: "wish-replicas", replicas: ["a", "d", "e"] });
     cluster.pass(20_000);
     const replicas = cluster.of("a").replication.report().replicas ?? [];
     // Together they must not form a majority that could promise an epoch to another node.
     expect(replicas.filter((id) => !SET.includes(id)).length * 2).to.be.at.most(replicas.length);
-    cluster.loses = () => false;
+    cluster.drops = () => false;
     cluster.pass(5000);
     expect(cluster.of("a").replication.report().replicas).to.deep.equal(["a", "d", "e"]);
   });

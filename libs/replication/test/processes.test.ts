@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { waitFor } from "@cluster-os/std/drivers";
 import { Authority, freePort } from "./support/authority.ts";
-import type { Order, ReplicaProcessOptions, Report } from "./support/replica-process.ts";
+import type { Command, ReplicaProcessOptions, Report } from "./support/replica-process.ts";
 import { scriptOf } from "./support/slurm-writer.ts";
 
 const IDS = ["a", "b", "c"];
@@ -26,7 +26,7 @@ class ReplicaProcess {
     this.#exited = new Promise((resolve) => this.#process.once("exit", () => resolve()));
   }
 
-  send(command: Order): void {
+  send(command: Command): void {
     this.#process.send(command);
   }
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { silentLogger, type Logger } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { MemoryNetwork, slurmReadingOrder } from "../src/index.ts";
-import { NotLeadingError, openFolderStore, openReplica, type Replica } from "../src/drivers/index.ts";
+import { NotLeadingError, openDirectoryStore, openReplica, type Replica } from "../src/drivers/index.ts";
 import { save, submit } from "./support/slurm-writer.ts";
 
 const SET = ["a", "b", "c"];
@@ -44,7 +44,7 @@ class Nodes implements AsyncDisposable {
       name: "slurmctld",
       directory: this.state(id),
       order: slurmReadingOrder,
-      store: await openFolderStore({ folder: join(this.root, id, "store"), name: "slurmctld" }),
+      store: await openDirectoryStore({ folder: join(this.root, id, "store"), name: "slurmctld" }),
       transport: this.network.join(id),
       logger: this.logger,
     });

@@ -23,12 +23,12 @@ describe("replication", () => {
     cluster.lead("a", { epoch: 1 });
     cluster.write("a", "job_state", "kept");
     cluster.pass(100);
-    cluster.away.add("a");
+    cluster.partitioned.add("a");
     cluster.lead("b", { epoch: 2, mayFound: false });
     cluster.pass(100);
     expect(cluster.effects("b", "leading")).to.have.length(1);
     expect(cluster.of("b").directory.get("job_state")).to.equal("kept");
-    cluster.away.clear();
+    cluster.partitioned.clear();
     cluster.write("a", "job_state", "too late");
     cluster.pass(3_000);
     expect(cluster.effects("a", "deposed")).to.have.length(1);
@@ -37,12 +37,12 @@ describe("replication", () => {
 
   it("makes a lagging candidate fetch the newest snapshot before it leads", () => {
     const cluster = new Cluster(SET);
-    cluster.away.add("c");
+    cluster.partitioned.add("c");
     cluster.lead("a", { epoch: 1 });
     cluster.write("a", "job_state", "unknown to c");
     cluster.pass(100);
-    cluster.away.delete("c");
-    cluster.away.add("a");
+    cluster.partitioned.delete("c");
+    cluster.partitioned.add("a");
     cluster.lead("c", { epoch: 2, mayFound: false });
     cluster.pass(1_000);
     expect(cluster.of("c").directory.get("job_state")).to.equal("unknown to c");
@@ -51,7 +51,7 @@ describe("replication", () => {
 
   it("does not lead without a majority, and reports the missing replicas", () => {
     const cluster = new Cluster(SET);
-    cluster.away.add("b").add("c");
+    cluster.partitioned.add("b").add("c");
     cluster.lead("a", { epoch: 1 });
     cluster.pass(1_000);
     expect(cluster.effects("a", "leading")).to.have.length(0);
@@ -60,7 +60,7 @@ describe("replication", () => {
       epoch: 1,
       waitingFor: "1 of 3 replicas can answer, 2 are needed; no answer from b, c",
     });
-    cluster.away.clear();
+    cluster.partitioned.clear();
     cluster.pass(1_000);
     expect(cluster.effects("a", "leading")).to.have.length(1);
   });
@@ -70,17 +70,17 @@ describe("replication", () => {
     cluster.lead("a", { epoch: 1 });
     cluster.write("a", "job_state", "kept");
     cluster.pass(200);
-    cluster.away.add("a").add("b");
+    cluster.partitioned.add("a").add("b");
     cluster.lead("c", { epoch: 2, mayFound: false, isRecovery: true });
     cluster.pass(1_000);
     expect(cluster.effects("c", "leading").map(({ replicas }) => replicas)).to.deep.equal([["c"]]);
     expect(cluster.of("c").directory.get("job_state")).to.equal("kept");
     cluster.write("c", "job_state", "later");
-    cluster.give("c", { kind: "wish-replicas", replicas: SET });
-    cluster.away.clear();
+    cluster.step("c", { kind: "wish-replicas", replicas: SET });
+    cluster.partitioned.clear();
     cluster.pass(10_000);
     expect(cluster.effects("a", "deposed")).to.have.length(1);
-    cluster.away.add("c");
+    cluster.partitioned.add("c");
     cluster.lead("b", { epoch: 3, mayFound: false });
     cluster.pass(1_000);
     expect(cluster.of("b").directory.get("job_state")).to.equal("later");
@@ -88,7 +88,7 @@ describe("replication", () => {
 
   it("recovers from the local directory if no snapshot remains", () => {
     const cluster = new Cluster(SET);
-    cluster.away.add("a").add("b");
+    cluster.partitioned.add("a").add("b");
     cluster.lead("c", { epoch: 2, mayFound: false, isRecovery: true });
     cluster.pass(1_000);
     expect(cluster.effects("c", "leading").map(({ replicas }) => replicas)).to.deep.equal([["c"]]);
@@ -106,7 +106,7 @@ describe("replication", () => {
     cluster.write("a", "job_state", "one");
     cluster.pass(200);
     expect(sent().slice(2)).to.deep.equal(["b change", "c change"]);
-    cluster.loses = (_from, to, { kind }) => to === "c" && kind === "change";
+    cluster.drops = (_from, to, { kind }) => to === "c" && kind === "change";
     cluster.write("a", "job_state", "two");
     cluster.pass(1_500);
     expect(cluster.of("c").replication.report().position?.sequence).to.equal(2);

@@ -23,7 +23,11 @@ export function bytesOf(text: string): Uint8Array {
   return new Uint8Array(Buffer.from(text));
 }
 
-export async function keep(store: Store, manifest: Manifest, texts: readonly string[]): Promise<void> {
+export async function storeSnapshot(
+  store: Store,
+  manifest: Manifest,
+  texts: readonly string[],
+): Promise<void> {
   for (const text of texts) await store.put(hashOf(bytesOf(text)), bytesOf(text));
   await store.commit(manifest);
 }
@@ -47,8 +51,8 @@ export function describeStore(name: string, openRig: () => Promise<StoreRig>): v
       await using rig = await openRig();
       const store = await rig.open();
       await store.promise({ epoch: 3, leader: "a" });
-      await keep(store, snapshot(3, 1, ["one", "two"]), ["one", "two"]);
-      await keep(store, snapshot(3, 2, ["one", "three"]), ["three"]);
+      await storeSnapshot(store, snapshot(3, 1, ["one", "two"]), ["one", "two"]);
+      await storeSnapshot(store, snapshot(3, 2, ["one", "three"]), ["three"]);
       const inventory = await inventoryOf(rig);
       expect(inventory.promise).to.deep.equal({ epoch: 3, leader: "a" });
       expect(inventory.snapshots).to.deep.equal([
@@ -71,8 +75,8 @@ export function describeStore(name: string, openRig: () => Promise<StoreRig>): v
     it("does not return a damaged block, and reports its snapshot as lost", async () => {
       await using rig = await openRig();
       const store = await rig.open();
-      await keep(store, snapshot(1, 1, ["old"]), ["old"]);
-      await keep(store, snapshot(1, 2, ["new"]), ["new"]);
+      await storeSnapshot(store, snapshot(1, 1, ["old"]), ["old"]);
+      await storeSnapshot(store, snapshot(1, 2, ["new"]), ["new"]);
       await rig.damage(hashOf(bytesOf("new")));
       expect(await store.read(hashOf(bytesOf("new")))).to.equal(undefined);
       const inventory = await inventoryOf(rig);
@@ -82,10 +86,10 @@ export function describeStore(name: string, openRig: () => Promise<StoreRig>): v
 
     it("accepts a replacement for a damaged block", async () => {
       await using rig = await openRig();
-      await keep(await rig.open(), snapshot(1, 1, ["text"]), ["text"]);
+      await storeSnapshot(await rig.open(), snapshot(1, 1, ["text"]), ["text"]);
       await rig.damage(hashOf(bytesOf("text")));
       const store = await rig.open();
-      await keep(store, snapshot(1, 1, ["text"]), ["text"]);
+      await storeSnapshot(store, snapshot(1, 1, ["text"]), ["text"]);
       expect(Buffer.from((await store.read(hashOf(bytesOf("text")))) ?? []).toString()).to.equal("text");
       expect((await inventoryOf(rig)).lost).to.equal(undefined);
     });
@@ -93,8 +97,8 @@ export function describeStore(name: string, openRig: () => Promise<StoreRig>): v
     it("discards snapshots and blocks", async () => {
       await using rig = await openRig();
       const store = await rig.open();
-      await keep(store, snapshot(1, 1, ["old"]), ["old"]);
-      await keep(store, snapshot(1, 2, ["new"]), ["new"]);
+      await storeSnapshot(store, snapshot(1, 1, ["old"]), ["old"]);
+      await storeSnapshot(store, snapshot(1, 2, ["new"]), ["new"]);
       await store.discard([{ epoch: 1, sequence: 1 }], [hashOf(bytesOf("old"))]);
       expect(store.has(hashOf(bytesOf("old")))).to.equal(false);
       const { snapshots, blocks } = await inventoryOf(rig);

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@cluster-os/std";
 import { blockPath, MemoryStore, type Store } from "../src/index.ts";
-import { openFolderStore } from "../src/drivers/index.ts";
-import { describeStore, keep, NAME, snapshot, type StoreRig } from "./store.contract.ts";
+import { openDirectoryStore } from "../src/drivers/index.ts";
+import { describeStore, storeSnapshot, NAME, snapshot, type StoreRig } from "./store.contract.ts";
 
 describeStore("in memory", async (): Promise<StoreRig> => {
   let store = new MemoryStore(NAME);
@@ -26,7 +26,7 @@ for (const { name, damage } of [
   describeStore(name, async (): Promise<StoreRig> => {
     const directory = await mkdtemp(join(tmpdir(), "cluster-os-store-"));
     return {
-      open: () => openFolderStore({ folder: directory, name: NAME }),
+      open: () => openDirectoryStore({ folder: directory, name: NAME }),
       damage: (hash) => damage(join(directory, blockPath(hash))),
       [Symbol.asyncDispose]: () => rm(directory, { recursive: true }),
     };
@@ -38,12 +38,14 @@ describe("a store's snapshot", () => {
     try {
       const logged: unknown[] = [];
       const logger = { ...silentLogger, warn: (_: string, fields?: object) => void logged.push(fields) };
-      await keep(await openFolderStore({ folder: directory, name: NAME }), snapshot(1, 2, ["text"]), [
-        "text",
-      ]);
+      await storeSnapshot(
+        await openDirectoryStore({ folder: directory, name: NAME }),
+        snapshot(1, 2, ["text"]),
+        ["text"],
+      );
       const path = join(directory, "manifests/0000000001-0000000000000002");
       await makeUnreadable(path);
-      const { inventory } = await openFolderStore({ folder: directory, name: NAME, logger });
+      const { inventory } = await openDirectoryStore({ folder: directory, name: NAME, logger });
       expect(inventory.lost).to.deep.equal({ epoch: 1, sequence: 2 });
       expect(logged).to.deep.equal([{ path, error: "File size (4294967296) is greater than 2 GiB" }]);
     } finally {
@@ -56,10 +58,10 @@ describe("a store's promise", () => {
   it("causes a PromiseError if it is damaged", async () => {
     const directory = await mkdtemp(join(tmpdir(), "cluster-os-store-"));
     try {
-      const store: Store = await openFolderStore({ folder: directory, name: NAME });
+      const store: Store = await openDirectoryStore({ folder: directory, name: NAME });
       await store.promise({ epoch: 3, leader: "a" });
       await writeFile(join(directory, "promise"), "nonsense");
-      const error: unknown = await openFolderStore({ folder: directory, name: NAME }).catch(
+      const error: unknown = await openDirectoryStore({ folder: directory, name: NAME }).catch(
         (caught: unknown) => caught,
       );
       expect(error).to.be.an("error").with.property("name", "PromiseError");

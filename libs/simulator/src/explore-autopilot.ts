@@ -9,7 +9,7 @@
  * failed.
  */
 import { readArguments } from "@cluster-os/std/drivers";
-import { runHistory } from "./control-plane/history.ts";
+import { simulateAutopilot } from "./control-plane/run.ts";
 
 const { values } = readArguments({
   options: {
@@ -26,7 +26,7 @@ const acts: Record<string, number> = {};
 let crashes = 0;
 let failures = 0;
 for (let seed = first; seed < first + count; seed += 1) {
-  const report = runHistory({ seed, durationS: minutes * 60 });
+  const report = simulateAutopilot({ seed, durationS: minutes * 60 });
   crashes += report.crashes;
   for (const [kind, number] of Object.entries(report.acts)) acts[kind] = (acts[kind] ?? 0) + number;
   if (values.seed !== undefined) console.log(report.trace.join("\n"));

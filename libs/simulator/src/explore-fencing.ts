@@ -9,7 +9,7 @@
  * if any run failed.
  */
 import { readArguments } from "@cluster-os/std/drivers";
-import { runFencingHistory } from "./fencing/history.ts";
+import { simulateFencing } from "./fencing/run.ts";
 
 const { values } = readArguments({
   options: {
@@ -24,7 +24,7 @@ const count = values.seed === undefined ? Number(values.seeds) : 1;
 let starts = 0;
 let failures = 0;
 for (let seed = first; seed < first + count; seed += 1) {
-  const report = runFencingHistory({ seed, durationS: Number(values.seconds) });
+  const report = simulateFencing({ seed, durationS: Number(values.seconds) });
   starts += report.starts;
   if (values.seed !== undefined) console.log(report.trace.join("\n"));
   if (report.violation === undefined) continue;

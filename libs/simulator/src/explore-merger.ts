@@ -8,20 +8,20 @@
  */
 import { describeError } from "@cluster-os/std";
 import { readArguments } from "@cluster-os/std/drivers";
-import { runMergerHistory, type MergerHistoryReport } from "./merger/history.ts";
+import { simulateMerger, type MergerRunReport } from "./merger/run.ts";
 
 const { values } = readArguments({
   options: { seeds: { type: "string", default: "100" }, from: { type: "string", default: "1" } },
 });
 const [count, first] = [Number(values.seeds), Number(values.from)];
-const reports: MergerHistoryReport[] = [];
+const reports: MergerRunReport[] = [];
 let failures = 0;
 for (let seed = first; seed < first + count; seed += 1) {
   // Each bit of the seed selects one option, so that a range of seeds covers all combinations.
   const chosen = (bit: number): boolean => (seed & (1 << bit)) !== 0;
   const sides = [chosen(3) ? 3 : 2, chosen(4) ? 3 : 2] as const;
   try {
-    reports.push(runMergerHistory({ seed, sides, isUsed: [chosen(1), chosen(2)], isDisturbed: chosen(0) }));
+    reports.push(simulateMerger({ seed, sides, isUsed: [chosen(1), chosen(2)], isDisturbed: chosen(0) }));
   } catch (error) {
     failures += 1;
     console.error(describeError(error));

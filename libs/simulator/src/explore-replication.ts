@@ -8,7 +8,7 @@
  * decreased, or the replicas did not converge. Exits with 1 if any run failed.
  */
 import { readArguments } from "@cluster-os/std/drivers";
-import { runReplicationHistory } from "./replication/history.ts";
+import { simulateReplication } from "./replication/run.ts";
 
 const { values } = readArguments({
   options: {
@@ -24,7 +24,7 @@ let acknowledgements = 0;
 let takeovers = 0;
 let failures = 0;
 for (let seed = first; seed < first + count; seed += 1) {
-  const report = runReplicationHistory({ seed, durationS: Number(values.seconds) });
+  const report = simulateReplication({ seed, durationS: Number(values.seconds) });
   acknowledgements += report.acknowledgements;
   takeovers += report.takeovers;
   if (values.seed !== undefined) console.log(report.trace.join("\n"));

@@ -5,29 +5,26 @@
 export { simulate } from "./simulation.ts";
 export * from "./options.ts";
 export type { Focus } from "./faults.ts";
-export { runMergerHistory, type MergerHistoryOptions, type MergerHistoryReport } from "./merger/history.ts";
+export { simulateMerger, type MergerRunOptions, type MergerRunReport } from "./merger/run.ts";
 export { simulateRotation, type RotationOptions, type RotationOutcome } from "./rotation.ts";
 export { GossipWorld, type GossipOptions } from "./gossip-world.ts";
 export {
-  recordHistory,
-  runHistory,
-  type HistoryOptions,
-  type HistoryReport,
-  type RecordedHistory,
-} from "./control-plane/history.ts";
+  recordAutopilotRun,
+  simulateAutopilot,
+  type AutopilotRunOptions,
+  type AutopilotRunReport,
+  type RecordedRun,
+} from "./control-plane/run.ts";
 export type { Moment, RecordedChange, RecordedMachine } from "./control-plane/recording.ts";
 export type { ModelRules } from "./control-plane/model.ts";
 export {
-  runReplicationHistory,
-  type ReplicationHistoryOptions,
-  type ReplicationHistoryReport,
-} from "./replication/history.ts";
+  simulateReplication,
+  type ReplicationRunOptions,
+  type ReplicationRunReport,
+} from "./replication/run.ts";
 export type { ReplicationVariation } from "./replication/machine.ts";
-export {
-  runFencingHistory,
-  type FencingHistoryOptions,
-  type FencingHistoryReport,
-} from "./fencing/history.ts";
+export { simulateFencing, type FencingRunOptions, type FencingRunReport } from "./fencing/run.ts";
 export type { FencingVariation } from "./fencing/world.ts";
 export type { Conditions } from "./network.ts";
 export { SimulatedMember } from "./simulated-member.ts";
+export * from "./deprecated.ts";

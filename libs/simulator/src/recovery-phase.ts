@@ -6,7 +6,7 @@ import {
   findViewMismatch,
   findDisagreement,
   findRevokedMember,
-} from "./ending.ts";
+} from "./final-checks.ts";
 import { AGREED_WITHIN_MS } from "./agreement-time.ts";
 import type { FaultInjector } from "./fault-injector.ts";
 import type { Focus, Setting } from "./faults.ts";

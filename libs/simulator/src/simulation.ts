@@ -2,7 +2,7 @@ import { planIndex, type EstablishedPayload } from "@cluster-os/admission";
 import type { NodeProtocolEffect } from "@cluster-os/formation";
 import { describeError, seededRng, type Instant, type Rng } from "@cluster-os/std";
 import { EffectRunner } from "./effect-runner.ts";
-import { deathKnownWithinMs } from "./ending.ts";
+import { deathKnownWithinMs } from "./final-checks.ts";
 import { RecoveryPhase } from "./recovery-phase.ts";
 import { FaultInjector } from "./fault-injector.ts";
 import { planFaults, planSetting, type FaultPlan, type Focus, type Setting } from "./faults.ts";

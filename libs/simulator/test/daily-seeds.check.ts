@@ -1,5 +1,5 @@
 /** New seeds every day. One commit can pass today and fail tomorrow, so only `make test-full` runs this. */
-import { itPassesRuns } from "./histories.ts";
+import { itPassesRuns } from "./runs.ts";
 
 const DAY_MS = 86_400_000;
 /** No two days share a seed, and none is among the fixed seeds. */

@@ -1,3 +1,3 @@
-import { itPassesRuns } from "./histories.ts";
+import { itPassesRuns } from "./runs.ts";
 
 describe("simulation runs pass with fixed seeds:", () => itPassesRuns(1));

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { runMergerHistory } from "../src/index.ts";
+import { simulateMerger } from "../src/index.ts";
 
 describe("two clusters that formed separately and then meet", () => {
   const SIDES = [
@@ -7,7 +7,7 @@ describe("two clusters that formed separately and then meet", () => {
     [3, 2],
   ] as const;
   const run = (isUsed: readonly [boolean, boolean]): readonly number[] =>
-    SIDES.map((sides, at) => runMergerHistory({ seed: 40 + at, sides, isUsed }).clusters);
+    SIDES.map((sides, at) => simulateMerger({ seed: 40 + at, sides, isUsed }).clusters);
 
   it("merge if at least one is empty", () => {
     expect(run([true, false])).to.deep.equal([1, 1]);
@@ -22,7 +22,7 @@ describe("two clusters that formed separately and then meet", () => {
   it("settle despite crashes, partitions and user activity", () => {
     for (const seed of [1, 2, 3, 4, 5, 6])
       expect(
-        runMergerHistory({
+        simulateMerger({
           seed,
           sides: [3, 2],
           isUsed: [seed % 2 === 0, seed % 3 === 0],

@@ -1,5 +1,5 @@
 /** A node on which no new job should start. The reason starts with a prefix that identifies its owner. */
-export interface WishedDrain {
+export interface DesiredDrain {
   readonly node: string;
   readonly reason: string;
 }

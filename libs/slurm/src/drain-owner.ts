@@ -1,5 +1,5 @@
 import { SLURM_REASON_OWNER } from "@cluster-os/api";
-import type { NodeView } from "./answers.ts";
+import type { NodeView } from "./command-output.ts";
 
 /** The reasons with which SLURM 24.11 drains a node after a failure. slurmd sets some as root, so the user does not identify them. */
 const FAILURES = [

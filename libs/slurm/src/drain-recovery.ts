@@ -1,8 +1,8 @@
-import type { NodeView, Queue } from "./answers.ts";
-import type { WishedDrain } from "./desired-drain.ts";
+import type { NodeView, Queue } from "./command-output.ts";
+import type { DesiredDrain } from "./desired-drain.ts";
 import { drainOwner, isFailureReason, isScriptFailure } from "./drain-owner.ts";
 import { planDrains, type DrainAction } from "./drains.ts";
-import { isRefusal, planRepeats, type RepeatAction } from "./repeats.ts";
+import { isDuplicateJobDrain, planDuplicateJobs, type DuplicateJobAction } from "./duplicate-jobs.ts";
 
 /** Long enough for the node's health check to report the cause. The wait doubles with each retry. */
 const RETRY_MS = 30_000;
@@ -15,8 +15,8 @@ const MAX_RELEASES = 4;
 const STILL_FAILING = ["COMPLETING", "INVALID_REG", "NOT_RESPONDING", "DOWN"];
 const OUT_OF_SERVICE = ["DRAIN", "DOWN", "FAIL"];
 
-export interface DrainFacts {
-  readonly desired: readonly WishedDrain[];
+export interface DrainInputs {
+  readonly desired: readonly DesiredDrain[];
   readonly nodes: readonly NodeView[];
   readonly queue: Queue;
   readonly slurmConf: string;
@@ -34,7 +34,13 @@ export class DrainRecovery {
   readonly #staleReasons = new Map<string, string>();
   #siteReasons = new Map<string, string>();
 
-  plan({ desired, nodes: seen, queue, slurmConf, now }: DrainFacts): readonly (DrainAction | RepeatAction)[] {
+  plan({
+    desired,
+    nodes: seen,
+    queue,
+    slurmConf,
+    now,
+  }: DrainInputs): readonly (DrainAction | DuplicateJobAction)[] {
     const hasScripts = /^(Prolog|Epilog)=/im.test(slurmConf);
     const all = seen.map((node) => this.#withoutStaleReason(node));
     const restored = this.#restoreSiteReasons(all);
@@ -42,7 +48,7 @@ export class DrainRecovery {
     const unexplained = nodes.filter(
       (node) =>
         drainOwner(node, hasScripts) === "slurm" &&
-        !isRefusal(node) &&
+        !isDuplicateJobDrain(node) &&
         !node.states.some((state) => STILL_FAILING.includes(state)) &&
         !desired.some((drain) => drain.node === node.name),
     );
@@ -63,7 +69,7 @@ export class DrainRecovery {
     const stillHeld = queue.launchFailed.filter((job) => !released.includes(job));
     return [
       ...restored,
-      ...planRepeats(nodes, { ...queue, launchFailed: stillHeld }, desired),
+      ...planDuplicateJobs(nodes, { ...queue, launchFailed: stillHeld }, desired),
       ...changes,
       ...released.map((job) => ({ kind: "release", job }) as const),
     ];

@@ -1,6 +1,6 @@
-import type { NodeView } from "./answers.ts";
+import type { NodeView } from "./command-output.ts";
 import { drainOwner } from "./drain-owner.ts";
-import type { WishedDrain } from "./desired-drain.ts";
+import type { DesiredDrain } from "./desired-drain.ts";
 
 export type DrainAction =
   | { readonly kind: "drain"; readonly node: string; readonly reason: string }
@@ -11,7 +11,7 @@ export type DrainAction =
  * A node that an administrator took out of service is left alone.
  */
 export function planDrains(
-  desired: readonly WishedDrain[],
+  desired: readonly DesiredDrain[],
   nodes: readonly NodeView[],
   hasSiteScripts = true,
 ): readonly DrainAction[] {

@@ -3,14 +3,14 @@
  * commands. This package never runs SLURM.
  */
 export { planDrains, type DrainAction } from "./drains.ts";
-export type { WishedDrain } from "./desired-drain.ts";
+export type { DesiredDrain } from "./desired-drain.ts";
 export { CONFINEMENT_DRAIN, confinesJobs } from "./confinement.ts";
 export { slurmdVariables } from "./slurmd.ts";
 export { renderJwks } from "./jwks.ts";
 export { selectNodes, slurmNodeOf, type SlurmGpu, type SlurmNode } from "./nodes.ts";
 export {
   parseJobs,
-  QUEUE_QUESTION,
+  SQUEUE_QUERY,
   parseNodes,
   SlurmAnswerError,
   summarise,
@@ -19,7 +19,7 @@ export {
   type Queue,
   type RegisteredNode,
   type RunningJob,
-} from "./answers.ts";
+} from "./command-output.ts";
 export { parseConfigRecord, type ConfigRecord } from "./config-record.ts";
 export { hasDatabase, renderDatabaseConfig } from "./database.ts";
 export { managedClusterOf, renderManagedDatabaseConfig, withManagedDatabase } from "./database-managed.ts";
@@ -30,10 +30,11 @@ export { unsavedNode, unsavedStart } from "./unsaved.ts";
 export { memoryPerCpu, shareOf, type Share } from "./share.ts";
 export { signerOf } from "./signer.ts";
 export { signToken, type TokenClaims } from "./token.ts";
-export { refusalOf, trialFiles } from "./trial.ts";
+export { rejectionReasonOf, trialFiles } from "./trial.ts";
 export { planRegistered, type RegisteredAction, type RegisteredPlan } from "./registered.ts";
-export { planRepeats, type RepeatAction } from "./repeats.ts";
+export { planDuplicateJobs, type DuplicateJobAction } from "./duplicate-jobs.ts";
 export { JOB_IDS_ARGUMENTS, jobFiles, parseUnfinishedJobIds } from "./job-ids.ts";
 export { jobsOnNodeArguments, planLostFiles, type LostFilesAction } from "./lost-files.ts";
 export { isFailureReason } from "./drain-owner.ts";
-export { DrainRecovery, type DrainFacts } from "./drain-recovery.ts";
+export { DrainRecovery, type DrainInputs } from "./drain-recovery.ts";
+export * from "./deprecated.ts";

@@ -1,4 +1,4 @@
-import { SlurmAnswerError } from "./answers.ts";
+import { SlurmAnswerError } from "./command-output.ts";
 
 /** Arguments with which squeue lists every job that it knows. An array's tasks have the ID of the array. */
 export const JOB_IDS_ARGUMENTS = ["--all", "--states=all", "--format=%F|%T"] as const;

@@ -1,6 +1,6 @@
 /** Decides what happens to the jobs of a node whose open files on shared storage have failed. */
 import type { StorageFilesLost } from "@cluster-os/api";
-import { SlurmAnswerError } from "./answers.ts";
+import { SlurmAnswerError } from "./command-output.ts";
 
 /** None of these fields is text that a user chose. */
 const FIELDS = ["JobArrayID", "State", "StartTime", "EndTime", "BatchFlag", "Requeue"];

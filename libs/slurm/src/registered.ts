@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { SLURM_REASON_OWNER, type SlurmNodeSettings } from "@cluster-os/api";
-import type { RegisteredNode } from "./answers.ts";
+import type { RegisteredNode } from "./command-output.ts";
 import { CONFINEMENT_DRAIN } from "./confinement.ts";
-import type { WishedDrain } from "./desired-drain.ts";
+import type { DesiredDrain } from "./desired-drain.ts";
 
 export type RegisteredAction =
   | { readonly kind: "set-features"; readonly node: string; readonly features: readonly string[] }
@@ -11,7 +11,7 @@ export type RegisteredAction =
 
 export interface RegisteredPlan {
   /** Nodes that must finish their jobs first. */
-  readonly drains: readonly WishedDrain[];
+  readonly drains: readonly DesiredDrain[];
   readonly actions: readonly RegisteredAction[];
 }
 
@@ -32,7 +32,7 @@ export function planRegistered(
   desiredNodes: Readonly<Record<string, SlurmNodeSettings>>,
   nodes: readonly RegisteredNode[],
 ): RegisteredPlan {
-  const drains: WishedDrain[] = [];
+  const drains: DesiredDrain[] = [];
   const actions: RegisteredAction[] = [];
   // Only dynamically registered nodes can be deleted.
   for (const node of nodes.filter(({ states }) => states.includes("DYNAMIC_NORM"))) {

@@ -12,7 +12,7 @@ export function trialFiles(files: SlurmConfig["files"]): SlurmConfig["files"] {
 }
 
 /** Extracts why slurmctld exited: the errors at the end of its log. Earlier errors are not fatal. */
-export function refusalOf(log: string): string {
+export function rejectionReasonOf(log: string): string {
   const lines = log.trim().split("\n");
   const errors = lines.map((line) => /^slurmctld: ((?:error|fatal): .*)$/.exec(line)?.[1]);
   const message = errors.slice(errors.lastIndexOf(undefined) + 1).join("; ");

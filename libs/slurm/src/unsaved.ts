@@ -1,4 +1,4 @@
-import type { NodeView, RunningJob } from "./answers.ts";
+import type { NodeView, RunningJob } from "./command-output.ts";
 
 /** slurmctld performs a requested save within five seconds. One more is added as a margin. */
 const SAVE_SECONDS = 6;

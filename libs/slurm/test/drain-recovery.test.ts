@@ -1,4 +1,4 @@
-import { DrainRecovery, type DrainFacts, type NodeView } from "@cluster-os/slurm";
+import { DrainRecovery, type DrainInputs, type NodeView } from "@cluster-os/slurm";
 import { expect } from "chai";
 
 const FULL = { node: "n-a", reason: "cluster-os: the disk is full" };
@@ -8,13 +8,13 @@ function node(reason: string, states = ["IDLE", "DRAIN"], reasonBy = "root"): No
   return { name: "n-a", states, reason, reasonBy, comment: "" };
 }
 
-function inputs(view: NodeView, change: Partial<DrainFacts> = {}, launchFailed: number[] = []): DrainFacts {
+function inputs(view: NodeView, change: Partial<DrainInputs> = {}, launchFailed: number[] = []): DrainInputs {
   const queue = { counts: { running: 0, pending: 0 }, running: [], launchFailed };
   return { nodes: [view], desired: [], queue, slurmConf: "", now: 0, ...change };
 }
 
 /** Returns the seconds at which any action is planned, while the inputs stay the same. */
-function actionTimes(unchanged: DrainFacts, seconds = 300): number[] {
+function actionTimes(unchanged: DrainInputs, seconds = 300): number[] {
   const recovery = new DrainRecovery();
   return [...Array(seconds).keys()].filter(
     (at) => recovery.plan({ ...unchanged, now: at * 1000 }).length > 0,

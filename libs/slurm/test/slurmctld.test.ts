@@ -1,7 +1,14 @@
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseJobs, parseNodes, planRepeats, refusalOf, renderConfig, trialFiles } from "@cluster-os/slurm";
+import {
+  parseJobs,
+  parseNodes,
+  planDuplicateJobs,
+  rejectionReasonOf,
+  renderConfig,
+  trialFiles,
+} from "@cluster-os/slurm";
 import { expect } from "chai";
 import { execa } from "execa";
 import { MIXED, RICH } from "./fixtures.ts";
@@ -92,7 +99,7 @@ describe("the real slurmctld", function () {
   it("rejects an invalid configuration in a trial run, with an error message", async () => {
     const output = await result("tried-bad");
     expect(output).to.contain("ended with 3\n");
-    expect(refusalOf(output.replace(/ended with.*\n$/, "")))
+    expect(rejectionReasonOf(output.replace(/ended with.*\n$/, "")))
       .to.match(/^error: Couldn't find the specified plugin name for sched\/nonsense/)
       .and.match(/fatal: Failed to initialize the various schedulers$/);
   });
@@ -113,7 +120,7 @@ describe("the real slurmctld", function () {
   it("drains the node and holds the job after a duplicate start, for which a recovery is planned", async () => {
     const nodes = parseNodes(await result("nodes-refused.json"));
     const queue = parseJobs(await result("jobs-refused.txt"));
-    expect(planRepeats(nodes, queue, []).map(({ kind }) => kind)).to.deep.equal(["release", "resume"]);
+    expect(planDuplicateJobs(nodes, queue, []).map(({ kind }) => kind)).to.deep.equal(["release", "resume"]);
   });
 
   it("does not reuse the ID of an unsaved job after a kill", async () => {

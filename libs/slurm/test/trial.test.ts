@@ -1,4 +1,10 @@
-import { hashOfFiles, parseConfigRecord, refusalOf, renderConfig, trialFiles } from "@cluster-os/slurm";
+import {
+  hashOfFiles,
+  parseConfigRecord,
+  rejectionReasonOf,
+  renderConfig,
+  trialFiles,
+} from "@cluster-os/slurm";
 import { expect } from "chai";
 import { RICH, THREE } from "./fixtures.ts";
 
@@ -21,7 +27,7 @@ slurmctld: fatal: Failed to initialize the various schedulers
     },
     { name: "an exit without output", log: "", expected: "slurmctld exited: " },
   ]) {
-    it(`reports the reason for ${name}`, () => expect(refusalOf(log)).to.equal(expected));
+    it(`reports the reason for ${name}`, () => expect(rejectionReasonOf(log)).to.equal(expected));
   }
 
   it("omits the database and changes nothing else", () => {

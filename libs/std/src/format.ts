@@ -11,7 +11,7 @@ export class NewerFormatError extends Error {
 }
 
 /** Throws if the `version` of a decoded value is above `supported`. Other faults are left to the value's schema. */
-export function refuseNewerFormat(what: string, value: unknown, supported = 1): void {
+export function rejectNewerFormat(what: string, value: unknown, supported = 1): void {
   const { version } = (value ?? {}) as { readonly version?: unknown };
   if (typeof version === "number" && version > supported)
     throw new NewerFormatError(what, version, supported);

@@ -7,5 +7,6 @@ export * from "./format.ts";
 export * from "./invariant.ts";
 export * from "./logger.ts";
 export * from "./plural.ts";
-export * from "./remembered.ts";
+export * from "./query-cache.ts";
 export * from "./rng.ts";
+export * from "./deprecated.ts";

@@ -3,3 +3,4 @@ export * from "./ceph/index.ts";
 export * from "./keys/index.ts";
 export * from "./placement/index.ts";
 export * from "./status/index.ts";
+export * from "./deprecated.ts";

@@ -1,5 +1,5 @@
 /** The properties of a node that determine its chrony configuration. */
-export interface TimePlace {
+export interface TimeNode {
   /** The node's mesh address. */
   readonly address: string;
   /** The mesh CIDR, from which clients may query the time. */
@@ -25,7 +25,7 @@ makestep 1 -1
  * Renders chrony's configuration. A server serves time on the mesh. Without an external source, the servers elect one of
  * themselves ("orphan mode" in chrony.conf(5)) and stay synchronized at stratum 10. Other nodes serve no time.
  */
-export function renderConfig(node: TimePlace | undefined): string {
+export function renderConfig(node: TimeNode | undefined): string {
   if (!node?.isServer) return `${COMMON}# This machine serves no time.\nport 0\n`;
   return `${COMMON}# A server of the cluster: answers on the mesh.
 bindaddress ${node.address}

@@ -7,7 +7,7 @@ export interface TimeObserved {
 }
 
 /** The desired contents of chrony's files on this node. */
-export interface TimeWish {
+export interface DesiredChronyConfig {
   readonly config: string;
   readonly sources: string;
 }
@@ -21,7 +21,10 @@ export type TimeAction =
   | { readonly kind: "reload-sources" };
 
 /** Returns the actions that reach the desired state, in order. `desired` is undefined while there is no source to follow yet. */
-export function planTime(observed: TimeObserved, desired: TimeWish | undefined): readonly TimeAction[] {
+export function planTime(
+  observed: TimeObserved,
+  desired: DesiredChronyConfig | undefined,
+): readonly TimeAction[] {
   if (!desired) return [];
   const isConfigNew = observed.config !== desired.config;
   const areSourcesNew = observed.sources !== desired.sources;

@@ -1,6 +1,6 @@
 import { compareText } from "@cluster-os/std";
 
-export interface SourcesWish {
+export interface DesiredSources {
   /** Names or addresses of time servers outside of the cluster. */
   readonly outside: readonly string[];
   /** Name of a public pool of time servers. */
@@ -13,7 +13,7 @@ export interface SourcesWish {
  * Renders the file that `chronyc reload sources` reads. The order of the input does not matter. External sources are preferred.
  * The servers are always listed, so that the cluster stays synchronized when the external sources are unreachable.
  */
-export function renderSources({ outside, pool, servers }: SourcesWish): string {
+export function renderSources({ outside, pool, servers }: DesiredSources): string {
   const sorted = (list: readonly string[]): readonly string[] => [...new Set(list)].sort(compareText);
   const lines = [
     ...sorted(outside).map((name) => `server ${name} iburst prefer`),

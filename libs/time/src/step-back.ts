@@ -1,4 +1,4 @@
-import { describeOffset } from "./judge.ts";
+import { describeOffset } from "./clock-condition.ts";
 
 /**
  * The largest step back that a running cluster survives. Kubernetes dates a certificate five minutes back, and some node

@@ -4,14 +4,14 @@ import {
   agreement,
   clockOffset,
   describeOffset,
-  judgeClock,
+  evaluateClock,
   parseTracking,
   planTime,
   renderConfig,
   renderSources,
   timeServersOfLease,
   type TimeObserved,
-  type TimeWish,
+  type DesiredChronyConfig,
 } from "../src/index.ts";
 
 const SERVER = { address: "10.86.0.1", network: "10.86.0.0/16", isServer: true };
@@ -53,8 +53,8 @@ describe("chrony's rendered files", () => {
 });
 
 describe("planTime", () => {
-  const desired: TimeWish = { config: "c", sources: "s" };
-  const cases: readonly [string, TimeObserved, TimeWish | undefined, readonly string[]][] = [
+  const desired: DesiredChronyConfig = { config: "c", sources: "s" };
+  const cases: readonly [string, TimeObserved, DesiredChronyConfig | undefined, readonly string[]][] = [
     ["nothing to follow", { config: undefined, sources: undefined, isRunning: false }, undefined, []],
     [
       "the first time",
@@ -142,7 +142,7 @@ describe("parseTracking", () => {
 
 describe("evaluateClock", () => {
   const follows = { source: "10.86.0.1", isOwnClock: false, stratum: 11, offsetMs: 3 };
-  const cases: readonly [string, Parameters<typeof judgeClock>[0], string, string, RegExp][] = [
+  const cases: readonly [string, Parameters<typeof evaluateClock>[0], string, string, RegExp][] = [
     [
       "chrony is unresponsive",
       { tracking: undefined, canSetClock: true },
@@ -189,21 +189,21 @@ describe("evaluateClock", () => {
   ];
   it("another source that agrees changes nothing", () => {
     for (const canSetClock of [true, false]) {
-      const of = (source: string) => judgeClock({ tracking: { ...follows, source }, canSetClock });
+      const of = (source: string) => evaluateClock({ tracking: { ...follows, source }, canSetClock });
       expect(of("10.86.0.2")).to.deep.equal(of("10.86.0.3"));
     }
   });
 
   for (const [name, observed, status, reason, message] of cases) {
     it(name, () => {
-      const condition = judgeClock(observed);
+      const condition = evaluateClock(observed);
       expect(condition).to.include({ type: "ClockSynchronized", status, reason });
       expect(condition.message).to.match(message);
     });
   }
 
   it("returns the same condition while a healthy clock drifts", () => {
-    const at = (offsetMs: number) => judgeClock({ tracking: { ...follows, offsetMs }, canSetClock: true });
+    const at = (offsetMs: number) => evaluateClock({ tracking: { ...follows, offsetMs }, canSetClock: true });
     expect(at(-400)).to.deep.equal(at(399));
   });
 

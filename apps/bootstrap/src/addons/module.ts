@@ -10,7 +10,7 @@ export function addonsModule(
 ): Module {
   const { view, description, timeoutScale } = context;
   const addons = new NodeAddons({
-    machine: context,
+    daemon: context,
     firewall,
     controlPlane,
     view,

@@ -5,7 +5,7 @@ import type { KubeClient } from "@cluster-os/kube";
 import { anyOf, type Trigger } from "@cluster-os/reconcile";
 import type { DaemonOptions } from "../daemon-options.ts";
 import type { FirewallModule } from "../firewall/module.ts";
-import { underlayAddresses } from "../host/machine.ts";
+import { underlayAddresses } from "../host/inventory.ts";
 import { approveServingRequests, publishAddressPlan } from "../server/addon-support.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
 import type { View } from "../view.ts";
@@ -19,7 +19,7 @@ const KUBELET_KUBECONFIG = {
 };
 
 export interface NodeAddonsOptions {
-  readonly machine: DaemonOptions;
+  readonly daemon: DaemonOptions;
   readonly firewall: FirewallModule;
   readonly controlPlane: ControlPlane;
   readonly isReady: () => boolean;
@@ -37,8 +37,8 @@ export class NodeAddons {
 
   constructor(options: NodeAddonsOptions) {
     this.#options = options;
-    this.#certificate = new ServingCertificate({ ...options.machine, directory: "/var/lib/kubelet/pki" });
-    this.#lan = new LanObjects(options.machine, nodeName(options.machine.keys.identity.nodeId));
+    this.#certificate = new ServingCertificate({ ...options.daemon, directory: "/var/lib/kubelet/pki" });
+    this.#lan = new LanObjects(options.daemon, nodeName(options.daemon.keys.identity.nodeId));
     const { addressPlan, servingRequests } = options.controlPlane.watches;
     this.changed = anyOf(this.#lan.changed, addressPlan.changed, servingRequests.changed);
   }
@@ -71,7 +71,7 @@ export class NodeAddons {
 
   /** Uses the kubelet's identity, because bootstrap has none of its own on a worker. */
   async #asKubelet(signal: AbortSignal): Promise<void> {
-    const { machine: daemon, firewall } = this.#options;
+    const { daemon, firewall } = this.#options;
     const { config, distribution, keys } = daemon;
     const address = this.#options.view.selfAddress;
     const kubeconfig = KUBELET_KUBECONFIG[distribution.name === "k3s" ? "k3s" : "kubeadm"];

@@ -12,10 +12,10 @@ import { autopilotNodes, namedMembers } from "../kubernetes/observe.ts";
 import { REGISTER_TOPIC } from "../kubernetes/registration.ts";
 import { STEP_DOWN_TOPIC, stepDownHandler } from "../kubernetes/step-down.ts";
 import { certificateOfAgent } from "../local-api/agent-certificate.ts";
-import { deskAnswers } from "../local-api/desk-answers.ts";
+import { admissionHandlers } from "../local-api/admission-handlers.ts";
 import type { Module, ModuleContext } from "../module.ts";
 import { otherClustersOf, trustOf } from "../protocol/trust.ts";
-import type { Trust } from "../server/admission/desk.ts";
+import type { Trust } from "../server/admission/admission-service.ts";
 import { autopilotPolicy } from "../server/autopilot/policy.ts";
 import { CERTIFICATE_TOPIC, certificateHandler } from "../server/certificates/certificate-handler.ts";
 import { ControlPlane } from "../server/control-plane.ts";
@@ -60,7 +60,7 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
     patience: timeoutScale,
     autopilot: {
       policy: () => autopilotPolicy(clusterSettings.current, timeoutScale),
-      heedsZones: () => clusterSettings.current.servers.zones === "Spread",
+      isZoneAware: () => clusterSettings.current.servers.zones === "Spread",
       etcdMembers: (signal) => namedMembers(probe, view, signal),
       hold: () => view.versionHold(),
       nodes: () => autopilotNodes(view),
@@ -106,10 +106,10 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
       [CERTIFICATE_TOPIC]: certificateHandler(issuer),
     },
     routes: {
-      ...deskAnswers({
-        desk: () => controlPlane.desk,
+      ...admissionHandlers({
+        admission: () => controlPlane.admission,
         protocol,
-        given: config.joinKey,
+        configuredKey: config.joinKey,
         decidedBy: `cluster-os on ${nodeName(self)}`,
         changed: requests.notify,
         clock,
@@ -119,7 +119,7 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
     },
     onEffect: (effect) => {
       if (effect.kind !== "application") return;
-      controlPlane.apply(effect.applicant.nodeId, effect.applicant.hasJoinKey);
+      controlPlane.requestJoin(effect.applicant.nodeId, effect.applicant.hasJoinKey);
       requests.notify();
     },
   };

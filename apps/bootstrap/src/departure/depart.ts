@@ -1,5 +1,5 @@
 import { rename } from "node:fs/promises";
-import type { LeaveAnswer } from "@cluster-os/api";
+import type { LeaveResponse } from "@cluster-os/api";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { Logger } from "@cluster-os/std";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
@@ -14,10 +14,10 @@ export interface DepartureOptions {
   readonly stopLoops: () => Promise<void>;
   readonly leaveKubernetes: (signal: AbortSignal) => Promise<void>;
   readonly departurePath: string;
-  readonly tellOthers: () => Promise<void>;
+  readonly announceDeparture: () => Promise<void>;
   readonly stopMesh: (signal: AbortSignal) => Promise<void>;
   /** Called when a started departure finishes. This process must then exit, and is restarted only after a failure. */
-  readonly onEnd: (hasLeft: boolean) => void;
+  readonly onFinished: (hasLeft: boolean) => void;
   readonly logger: Logger;
 }
 
@@ -25,7 +25,7 @@ export interface DepartureOptions {
 const TIMEOUT_MS = 140_000;
 
 /** Returns the path of the marker file that commits this node to its departure, even if the process restarts. */
-export function begunPath(departurePath: string): string {
+export function startedMarkerPath(departurePath: string): string {
   return `${departurePath}.begun`;
 }
 
@@ -34,8 +34,8 @@ export function begunPath(departurePath: string): string {
  * If it is interrupted during the handover, the node remains a member. After that, a marker file makes a restarted bootstrap
  * resume by stopping the workloads, so that the node is never left half-wiped or gone without an announcement.
  */
-export async function depart(options: DepartureOptions, signal: AbortSignal): Promise<LeaveAnswer> {
-  const { self, clusterId, onEnd: onFinished, logger } = options;
+export async function depart(options: DepartureOptions, signal: AbortSignal): Promise<LeaveResponse> {
+  const { self, clusterId, onFinished, logger } = options;
   if (clusterId === undefined) throw new PeerApiError(409, "this node is not in a cluster yet");
   await options.handOver(signal);
   let hasLeft = false;
@@ -51,12 +51,14 @@ export async function depart(options: DepartureOptions, signal: AbortSignal): Pr
 }
 
 async function execute(options: DepartureOptions, clusterId: string): Promise<void> {
-  const { stopLoops, leaveKubernetes, departurePath, tellOthers: announceDeparture, stopMesh } = options;
+  const { stopLoops, leaveKubernetes, departurePath, announceDeparture, stopMesh } = options;
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   await stopLoops();
-  await writeFileAtomic(begunPath(departurePath), `${JSON.stringify({ clusterId })}\n`, { mode: 0o600 });
+  await writeFileAtomic(startedMarkerPath(departurePath), `${JSON.stringify({ clusterId })}\n`, {
+    mode: 0o600,
+  });
   await leaveKubernetes(signal);
   await announceDeparture();
   await stopMesh(signal);
-  await rename(begunPath(departurePath), departurePath);
+  await rename(startedMarkerPath(departurePath), departurePath);
 }

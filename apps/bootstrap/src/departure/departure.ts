@@ -1,8 +1,8 @@
-import type { LeaveAnswer, LeaveRequest, Retiring } from "@cluster-os/api";
+import type { LeaveResponse, LeaveRequest, Retiring } from "@cluster-os/api";
 import type { Clock } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import { PeerApiError } from "../peer-api/protocol.ts";
-import { begunPath, depart, type DepartureOptions } from "./depart.ts";
+import { startedMarkerPath, depart, type DepartureOptions } from "./depart.ts";
 import { handOver, type HandOverOptions } from "./hand-over.ts";
 
 export interface DeparturesOptions extends Omit<DepartureOptions, "handOver" | "clusterId"> {
@@ -31,7 +31,7 @@ export class Departure {
     return this.#waitsFor;
   }
 
-  async leave({ anyway = false }: LeaveRequest, signal: AbortSignal): Promise<LeaveAnswer> {
+  async leave({ anyway = false }: LeaveRequest, signal: AbortSignal): Promise<LeaveResponse> {
     if (this.#isInProgress) throw new PeerApiError(409, "this node is already leaving");
     const { clusterId, observe, retire, clock, patience, logger } = this.#options;
     this.#isInProgress = true;
@@ -65,7 +65,7 @@ export class Departure {
   /** Resumes, at startup, a departure that was interrupted after the handover. */
   async resume(signal: AbortSignal): Promise<void> {
     const { departurePath, logger } = this.#options;
-    if ((await readFileIfExists(begunPath(departurePath))) === undefined) return;
+    if ((await readFileIfExists(startedMarkerPath(departurePath))) === undefined) return;
     logger.warn("resuming an interrupted departure from the cluster");
     await this.leave({ anyway: true }, signal);
   }

@@ -4,19 +4,23 @@ import type { Settings } from "../settings.ts";
 
 type ClusterPaths = Pick<
   Settings,
-  "setAsideFolder" | "protocolStatePath" | "clusterConfigurationPath" | "snapshotsFolder" | "replicasFolder"
+  | "archiveDirectory"
+  | "protocolStatePath"
+  | "clusterConfigurationPath"
+  | "snapshotsDirectory"
+  | "replicasDirectory"
 >;
 
 /**
  * Archives this node's data of a dissolved cluster, so that the next cluster starts clean. The protocol state, which is needed to
  * decrypt the snapshots, is copied instead of moved, because it is cleared last. Safe to interrupt and repeat.
  */
-export async function setClusterAside(paths: ClusterPaths, clusterId: string): Promise<string> {
-  await mkdir(paths.setAsideFolder, { recursive: true, mode: 0o700 });
+export async function archiveCluster(paths: ClusterPaths, clusterId: string): Promise<string> {
+  await mkdir(paths.archiveDirectory, { recursive: true, mode: 0o700 });
   // A new directory each time, so that files moved by an earlier attempt do not conflict.
-  const directory = await mkdtemp(join(paths.setAsideFolder, `cluster-${clusterId}-`));
+  const directory = await mkdtemp(join(paths.archiveDirectory, `cluster-${clusterId}-`));
   await copyFile(paths.protocolStatePath, join(directory, basename(paths.protocolStatePath)));
-  for (const path of [paths.clusterConfigurationPath, paths.snapshotsFolder, paths.replicasFolder])
+  for (const path of [paths.clusterConfigurationPath, paths.snapshotsDirectory, paths.replicasDirectory])
     await rename(path, join(directory, basename(path))).catch(unlessMissing);
   return directory;
 }

@@ -5,8 +5,8 @@ import type { MeshModule } from "../mesh/module.ts";
 import type { Module, ModuleContext } from "../module.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
 import { Departure } from "./departure.ts";
-import { setClusterAside } from "./dissolution.ts";
-import { endWork } from "./end-of-work.ts";
+import { archiveCluster } from "./dissolution.ts";
+import { stopWorkloads } from "./stop-workloads.ts";
 
 /** The diagnostics that end this node's membership. */
 const MEMBERSHIP_ENDED: readonly string[] = ["revoked", "identity-yielded", "dissolved"];
@@ -50,7 +50,7 @@ export function departureModule(context: ModuleContext, modules: Dependencies): 
         logger,
       };
       // It must not start inside the protocol's step.
-      shutdowns.push(Promise.resolve().then(() => endWork(work, stopping.signal)));
+      shutdowns.push(Promise.resolve().then(() => stopWorkloads(work, stopping.signal)));
     },
     close: async () => {
       stopping.abort(new Error("bootstrap is stopping"));
@@ -70,21 +70,21 @@ function createDeparture(
     clusterId: () => protocol.status.clusterId,
     observe: (mayReduce) => ({
       role: kubernetes.settledRole,
-      isToServe: view.isServer(self),
+      isElectedServer: view.isServer(self),
       hasOthers: view.roster().some(({ nodeId, hasLeft }) => nodeId !== self && !hasLeft),
-      plan: controlPlane.considerRetirement(mayReduce),
+      plan: controlPlane.planRetirement(mayReduce),
       pause: controlPlane.autopilot?.pause,
     }),
     retire: (retiring) => description.update({ retiring }),
     stopLoops,
     leaveKubernetes: (signal) => kubernetes.leave(signal),
     departurePath: settings.departurePath,
-    tellOthers: () => feed({ kind: "leave" }),
+    announceDeparture: () => feed({ kind: "leave" }),
     stopMesh: async (signal) => {
       await mesh.remove(signal);
       await firewall.controller.remove();
     },
-    onEnd: context.onDeparture,
+    onFinished: context.onDeparture,
     clock,
     patience: timeoutScale,
     logger,
@@ -100,7 +100,7 @@ async function forgetCluster({
   logger,
 }: ModuleContext): Promise<void> {
   const { clusterId = "" } = protocol.status;
-  const directory = await setClusterAside(settings, clusterId);
+  const directory = await archiveCluster(settings, clusterId);
   await feed({ kind: "forget-cluster" });
   logger.warn("searching for the cluster that this node's cluster merged into", {
     clusterId,

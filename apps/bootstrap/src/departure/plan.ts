@@ -5,7 +5,7 @@ export interface DepartureObserved {
   /** Its current Kubernetes role; undefined before it has joined, and during a role change. */
   readonly role: "server" | "worker" | undefined;
   /** Whether the current roles elect it as a server. */
-  readonly isToServe: boolean;
+  readonly isElectedServer: boolean;
   /** Whether the cluster has other nodes. */
   readonly hasOthers: boolean;
   /** Whether it has already announced that it is retiring as a server. */
@@ -29,7 +29,7 @@ export type DepartureStep =
 
 /** Plans the next step of a departure. A server first hands over its role to a node that autopilot chooses. */
 export function planDeparture(observed: DepartureObserved): DepartureStep {
-  const { role, isToServe: isElectedServer, isRetiring } = observed;
+  const { role, isElectedServer, isRetiring } = observed;
   if (role === "server") return planServer(observed);
   if (isElectedServer && !isRetiring)
     return refuse(503, "this node is being promoted to a server; try again in a minute");

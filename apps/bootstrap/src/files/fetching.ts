@@ -2,7 +2,7 @@ import { appendFile, rename, rm } from "node:fs/promises";
 import type { FilePiece } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
 import { describeError } from "@cluster-os/std";
-import { PIECE_BYTES, prepareDraft, sizeOf } from "./pieces.ts";
+import { CHUNK_BYTES, prepareTempFile, sizeOf } from "./chunks.ts";
 
 /** Another node that has a file. */
 export interface Holder {
@@ -35,7 +35,7 @@ export async function fetchFile(fetch: FileFetch): Promise<void> {
   // A different name from that of pushed files, because another node may be sending the same file at the same time.
   const tempPath = `${path}.fetched`;
   const failures: string[] = [];
-  await prepareDraft(tempPath);
+  await prepareTempFile(tempPath);
   for (const holder of holders) {
     try {
       await fetchFrom(tempPath, holder, fetch);
@@ -77,7 +77,7 @@ async function appendChunks(tempPath: string, holder: Holder, { ask }: FileFetch
   for (let offset = await sizeOf(tempPath); ;) {
     const { size, bytes } = await ask(holder, offset);
     // Reject short chunks, with which a peer could prolong the transfer indefinitely.
-    if (bytes.length < Math.min(PIECE_BYTES, size - offset))
+    if (bytes.length < Math.min(CHUNK_BYTES, size - offset))
       throw new Error(`the node sent ${bytes.length} bytes at offset ${offset} of ${size}`);
     offset += bytes.length;
     await appendFile(tempPath, bytes, { mode: 0o600, flush: offset >= size });

@@ -13,7 +13,7 @@ import {
 import type { FirewallDriver } from "@cluster-os/firewall/drivers";
 import type { AddressPlan } from "@cluster-os/mesh";
 import { CHANGE_FIELD, describeError, type Logger } from "@cluster-os/std";
-import { firewallWish, type FirewallFacts } from "./firewall-wish.ts";
+import { desiredFirewall, type FirewallFacts } from "./desired-firewall.ts";
 
 export interface FirewallControllerOptions {
   readonly driver: FirewallDriver;
@@ -116,7 +116,7 @@ export class FirewallController {
   #plan(config: ClusterConfigFile, facts: FirewallFacts): Ruleset | undefined {
     const { clusterPorts, frontDoorPorts, addressPlan } = this.#options;
     const openPorts = [...(config.openPorts ?? []), ...clusterPorts()];
-    const desired = firewallWish({ ...config, openPorts }, facts, addressPlan(), frontDoorPorts?.());
+    const desired = desiredFirewall({ ...config, openPorts }, facts, addressPlan(), frontDoorPorts?.());
     const peers = (addressPlan() && this.#options.mpiPeers?.()) ?? [];
     const balanced = this.#options.loadBalancerPorts?.() ?? [];
     const loadBalancerPorts = balanced.flatMap((text) => parsePortRange(text) ?? []);

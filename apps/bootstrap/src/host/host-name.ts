@@ -39,17 +39,17 @@ export class HostNames {
   }
 
   /** `nodes` are all nodes of the cluster with their mesh addresses; none while this node is not a member. */
-  async keep(nodes: readonly ServerAddress[]): Promise<void> {
+  async reconcile(nodes: readonly ServerAddress[]): Promise<void> {
     const path = this.#store.hostsPath;
     try {
       if (await editSharedFile(path, (hosts) => withApiName(withNodeNames(hosts, this.#name, nodes))))
         this.#logger.info("updated the cluster's names in the hosts file", { ...CHANGE, path });
     } finally {
-      await this.keepHostName();
+      await this.reconcileHostName();
     }
   }
 
-  async keepHostName(): Promise<void> {
+  async reconcileHostName(): Promise<void> {
     const { hostnamePath: path, kernelName, setKernelName } = this.#store;
     const name = this.#name;
     const found = await kernelName();

@@ -9,7 +9,7 @@ import { FlushWatch } from "../protocol/flush-watch.ts";
 import { SubnetWatch } from "../protocol/subnet-watch.ts";
 import { delayed, networkChanged } from "../triggers.ts";
 import { SYSTEM_NAMES } from "./host-name.ts";
-import { readSubnets, readUnderlayLinks } from "./machine.ts";
+import { readSubnets, readUnderlayLinks } from "./inventory.ts";
 
 /** Lets another process finish its edit of a name file, and limits the rate if it keeps undoing ours. */
 const EDIT_MS = 2_000;
@@ -23,7 +23,7 @@ export function hostModule(context: ModuleContext): Module {
     onChange: (changed) => feed({ kind: "lan-subnets", ...changed }),
   });
   const flushes = new FlushWatch({
-    measure: (enoughMs) => timeFlushes(dirname(settings.identityFolder), enoughMs),
+    measure: (enoughMs) => timeFlushes(dirname(settings.identityDirectory), enoughMs),
     patience: timeoutScale,
     clock,
   });
@@ -45,7 +45,7 @@ export function hostModule(context: ModuleContext): Module {
           delayed(anyOf(...nameFiles), EDIT_MS),
         ],
         round: async () => {
-          if (view.isLoaded) await names.keep(view.nodeAddresses());
+          if (view.isLoaded) await names.reconcile(view.nodeAddresses());
         },
       },
       { name: "subnets", triggers: [networkChanged], round: () => subnets.round() },

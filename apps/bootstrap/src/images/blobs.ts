@@ -11,7 +11,7 @@ import {
 } from "@cluster-os/api";
 import { z } from "zod";
 import { fetchFile, type Holder } from "../files/fetching.ts";
-import { hashOfFile, readPiece, sizeOf } from "../files/pieces.ts";
+import { hashOfFile, readChunk, sizeOf } from "../files/chunks.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
 import type { Runtime } from "./runtime.ts";
 
@@ -58,7 +58,7 @@ export class Blobs {
     if (manifest && path && images.some(({ digest }) => digest === image)) {
       const { config, layers } = await readManifest(manifest);
       if (blob === image || [config, ...layers].some(({ digest }) => digest === blob))
-        return readPiece(path, offset, CHUNK_BYTES);
+        return readChunk(path, offset, CHUNK_BYTES);
     }
     throw new PeerApiError(404, "does not have it");
   }

@@ -6,7 +6,7 @@ import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import type { Instant, Logger } from "@cluster-os/std";
 import type { Holder } from "../files/fetching.ts";
 import type { Module, ModuleContext } from "../module.ts";
-import { openBody, type PeerHandler } from "../peer-api/protocol.ts";
+import { parseBody, type PeerHandler } from "../peer-api/protocol.ts";
 import type { UpgradeModule } from "../upgrade/module.ts";
 import { BlobRequest, Blobs } from "./blobs.ts";
 import { Containerd } from "./containerd.ts";
@@ -63,7 +63,7 @@ export class ImagesModule implements Module {
       [SETTINGS_TOPIC]: async () => this.#settings.answer(),
       [BLOB_TOPIC]: async (_from, body) =>
         this.#blobs.serve(
-          openBody(BLOB_TOPIC, BlobRequest, body),
+          parseBody(BLOB_TOPIC, BlobRequest, body),
           this.#settings.current?.importedImages ?? [],
         ),
     };

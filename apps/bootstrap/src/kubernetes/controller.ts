@@ -9,20 +9,20 @@ import type {
   RestoreRequest,
 } from "@cluster-os/kubernetes";
 import { describeError, type Logger } from "@cluster-os/std";
-import type { ActRecordFile } from "./act-record.ts";
+import type { OperationRecordFile } from "./operation-record.ts";
 import {
   planKubernetes,
   roleAfter,
-  type ActRecord,
+  type OperationRecord,
   type KubernetesAction,
   type KubernetesObserved,
 } from "./plan.ts";
-import { Restoration } from "./restoration.ts";
-import { RoleChanges, type RoleHelp } from "./role-changes.ts";
+import { RestoreQueue } from "./restoration.ts";
+import { RoleChanges, type RoleChangeHooks } from "./role-changes.ts";
 
-export interface KubernetesControllerOptions extends RoleHelp {
+export interface KubernetesControllerOptions extends RoleChangeHooks {
   readonly distribution: Distribution;
-  readonly record: ActRecordFile;
+  readonly record: OperationRecordFile;
   /** Returns the planner's current inputs, except for the operation record. */
   readonly observe: () => Omit<KubernetesObserved, "record">;
   /** This node's Kubernetes configuration. Only called while the node is a member with a mesh address. */
@@ -40,7 +40,7 @@ export interface KubernetesControllerOptions extends RoleHelp {
   /** Called after etcd was restored here. This node is then the only server, regardless of earlier roles. */
   readonly onRestored: (request: RestoreRequest) => Promise<void>;
   /** Whether an operation that issues certificates may start: not while this node's clock is far from the servers' clocks. */
-  readonly mayBegin: (signal: AbortSignal, isBootstrapping?: boolean) => Promise<boolean>;
+  readonly mayStart: (signal: AbortSignal, isBootstrapping?: boolean) => Promise<boolean>;
   /** Runs after `initServer` with the administrator's access, before any node may join. */
   readonly afterInit: (signal: AbortSignal) => Promise<void>;
   /** node-agent's unit on this node. It reports to Kubernetes, so it runs while the node is part of Kubernetes. */
@@ -58,7 +58,7 @@ export interface KubernetesControllerOptions extends RoleHelp {
 export class KubernetesController {
   readonly #options: KubernetesControllerOptions;
   readonly #roles: RoleChanges;
-  readonly #restoreQueue = new Restoration();
+  readonly #restoreQueue = new RestoreQueue();
   #state: KubernetesState = "waiting";
   #status: KubernetesStatus | undefined;
   #role: "server" | "worker" | undefined;
@@ -70,10 +70,10 @@ export class KubernetesController {
   constructor(options: KubernetesControllerOptions) {
     this.#options = options;
     this.#roles = new RoleChanges(options, {
-      carryThrough: (act, epoch, run) => this.#runOperation(act, epoch, "joining", run),
-      begin: (act, epoch) => this.#startOperation(act, epoch, "joining"),
-      end: (act, epoch) => this.#completeOperation(act, epoch),
-      forget: () => this.#clear(),
+      run: (act, epoch, run) => this.#runOperation(act, epoch, "joining", run),
+      start: (act, epoch) => this.#startOperation(act, epoch, "joining"),
+      complete: (act, epoch) => this.#completeOperation(act, epoch),
+      clear: () => this.#clear(),
     });
   }
 
@@ -92,7 +92,7 @@ export class KubernetesController {
   }
 
   /** Whether a role change is waiting to start, in which case the next pass should run soon. */
-  get isTurnAwaited(): boolean {
+  get isRoleChangePending(): boolean {
     return this.#isRoleChangePending;
   }
 
@@ -124,9 +124,9 @@ export class KubernetesController {
         await distribution.reset(signal);
         return this.#clear();
       case "serve":
-        return this.#runJoined(stored as ActRecord, signal);
+        return this.#runJoined(stored as OperationRecord, signal);
       case "init-server":
-        if (!(await this.#options.mayBegin(signal, true))) return this.#setState("waiting", observed.epoch);
+        if (!(await this.#options.mayStart(signal, true))) return this.#setState("waiting", observed.epoch);
         return this.#runOperation("init-server", action.epoch, "initialising", async () => {
           await distribution.initServer({ ...this.#options.placement() }, signal);
           await this.#options.afterInit(signal);
@@ -139,14 +139,14 @@ export class KubernetesController {
         // The node keeps its current role until the change is granted.
         this.#isRoleChangePending = !(this.#isResumed && (await this.#roles.change(action, signal)));
         if (!this.#isRoleChangePending) return;
-        return this.#runJoined(stored as ActRecord, signal);
+        return this.#runJoined(stored as OperationRecord, signal);
       case "recover":
         this.#setState("starting", action.epoch);
         // It may already be a voter that the other servers need for quorum.
         if (!this.#isResumed) await this.#resumeRemainder(signal);
         return this.#roles.recover(action, signal);
       case "restore":
-        return this.#restoreQueue.carryOut(() => this.#restore(action.request, action.epoch, signal));
+        return this.#restoreQueue.execute(() => this.#restore(action.request, action.epoch, signal));
       default:
         action satisfies never;
     }
@@ -154,7 +154,7 @@ export class KubernetesController {
 
   /** Restores etcd on this node in the next pass. Resolves when the restore is complete. */
   restore(request: RestoreRequest): Promise<void> {
-    return this.#restoreQueue.ask(request);
+    return this.#restoreQueue.enqueue(request);
   }
 
   async #restore(request: RestoreRequest, epoch: number, signal: AbortSignal): Promise<void> {
@@ -204,7 +204,7 @@ export class KubernetesController {
     const { distribution } = this.#options;
     const role = action.kind === "join-server" ? "server" : "worker";
     this.#setState("waiting", action.epoch);
-    if (!(await this.#options.mayBegin(signal))) return;
+    if (!(await this.#options.mayStart(signal))) return;
     // Request them before writing the record, so that a server that has to wait for the lock has not started anything.
     const credentials = await this.#options.requestCredentials(action.from, role, "join", signal);
     if (!credentials) return;
@@ -217,7 +217,7 @@ export class KubernetesController {
   }
 
   async #runOperation(
-    act: ActRecord["act"],
+    act: OperationRecord["act"],
     epoch: number,
     state: KubernetesState,
     run: () => Promise<void>,
@@ -228,7 +228,7 @@ export class KubernetesController {
   }
 
   async #startOperation(
-    act: ActRecord["act"],
+    act: OperationRecord["act"],
     epoch: number,
     state: KubernetesState,
     restore?: RestoreRequest,
@@ -242,7 +242,7 @@ export class KubernetesController {
     step(act);
   }
 
-  async #completeOperation(act: ActRecord["act"], epoch: number): Promise<void> {
+  async #completeOperation(act: OperationRecord["act"], epoch: number): Promise<void> {
     const { distribution, record, step, onJoined, observe } = this.#options;
     // A complete operation is never repeated, so its files have to be on the disk before the record is.
     await distribution.flush?.();
@@ -263,7 +263,7 @@ export class KubernetesController {
     this.#role = undefined;
   }
 
-  async #runJoined(stored: ActRecord, signal: AbortSignal): Promise<void> {
+  async #runJoined(stored: OperationRecord, signal: AbortSignal): Promise<void> {
     // Reported in every pass, because a restarted protocol may not have it on disk. The protocol ignores duplicates.
     if (isFirstServer(stored.act)) await this.#options.onJoined(stored.epoch);
     if (!this.#isResumed) await this.#resume(signal);
@@ -279,7 +279,7 @@ export class KubernetesController {
   }
 
   /** Registers a worker again once after each recovery, because the restored etcd may be older than its Node. */
-  async #followRecovery(stored: ActRecord, signal: AbortSignal): Promise<void> {
+  async #followRecovery(stored: OperationRecord, signal: AbortSignal): Promise<void> {
     const { observe, distribution, record } = this.#options;
     const { rolesEpoch } = observe();
     if (roleAfter(stored.act) !== "worker" || generationOf(rolesEpoch) <= generationOf(stored.rolesEpoch))
@@ -313,6 +313,6 @@ export class KubernetesController {
 }
 
 /** Whether the operation counts toward establishing the cluster. */
-function isFirstServer(act: ActRecord["act"]): boolean {
+function isFirstServer(act: OperationRecord["act"]): boolean {
   return act === "init-server" || act === "join-server";
 }

@@ -4,7 +4,7 @@ import { JoinCredentials, type Distribution, type EtcdMemberStatus } from "@clus
 import { z } from "zod";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
-import type { RecordAct } from "../server/audit/log.ts";
+import type { RecordAuditEvent } from "../server/audit/log.ts";
 import type { JoinSlot } from "./join-slot.ts";
 
 export const CREDENTIALS_TOPIC = "join-credentials";
@@ -21,7 +21,7 @@ export interface CredentialsGranterOptions {
   readonly servers: () => readonly NodeId[];
   /** The authority key's seed. Every server has it; a new server receives it with its credentials. */
   readonly authoritySeed: () => Uint8Array | undefined;
-  readonly record: RecordAct;
+  readonly record: RecordAuditEvent;
 }
 
 /** The response: the distribution's credentials and, for a server, the authority key's seed. */
@@ -76,7 +76,7 @@ async function prepareEtcd(
     throw new PeerApiError(403, "only an elected server can get server credentials");
   if (!(await slot.tryTake(from))) throw new PeerApiError(503, "another node is being promoted to a server");
   const members = await options.members(signal);
-  const decision = judgeJoin({ name: nodeName(from), members, servers: servers.map(nodeName) });
+  const decision = evaluateJoin({ name: nodeName(from), members, servers: servers.map(nodeName) });
   if (decision.kind === "wait") throw new PeerApiError(503, decision.reason);
   for (const name of decision.buried) {
     await options.record({ kind: "removal", name, epoch: request.rolesEpoch }, from);
@@ -85,17 +85,17 @@ async function prepareEtcd(
   if (request.act === "promote") await distribution.removeVoter(nodeName(from), signal);
 }
 
-export type JoinVerdict =
+export type JoinDecision =
   | { readonly kind: "wait"; readonly reason: string }
   /** The node may join once these dead members are removed from etcd. */
   | { readonly kind: "join"; readonly buried: readonly string[] };
 
 /** Decides whether a node may join etcd now, and which members have to be removed first. */
-export function judgeJoin(input: {
+export function evaluateJoin(input: {
   readonly name: string;
   readonly members: readonly EtcdMemberStatus[];
   readonly servers: readonly string[];
-}): JoinVerdict {
+}): JoinDecision {
   const { name, members, servers } = input;
   const voters = members.filter(({ isLearner }) => !isLearner);
   const healthyVoters = voters.filter(({ healthy }) => healthy);
@@ -122,7 +122,7 @@ export function joinDoneHandler(slot: () => Pick<JoinSlot, "release"> | undefine
   };
 }
 
-export interface CredentialsAsk {
+export interface CredentialsCall {
   readonly peers: PeerApiClient;
   readonly from: NodeId;
   readonly address: string;
@@ -131,7 +131,9 @@ export interface CredentialsAsk {
 }
 
 /** Requests credentials from a ready server. Returns undefined if the request should be retried in the next pass. */
-export async function askForCredentials(options: CredentialsAsk): Promise<GrantedCredentials | undefined> {
+export async function requestJoinCredentials(
+  options: CredentialsCall,
+): Promise<GrantedCredentials | undefined> {
   const body = encodeCbor(options.request);
   try {
     const call = {

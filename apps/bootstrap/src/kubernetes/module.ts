@@ -23,18 +23,18 @@ import { AGENT_UNIT } from "../settings.ts";
 import type { TimeModule } from "../time/module.ts";
 import { delayed, recording } from "../triggers.ts";
 import type { UpgradeModule } from "../upgrade/module.ts";
-import { ActRecordFile } from "./act-record.ts";
+import { OperationRecordFile } from "./operation-record.ts";
 import { balancedServers } from "./balanced-servers.ts";
 import { KubernetesController } from "./controller.ts";
-import { livingServers, observeKubernetes, placementOf, unreadyServers } from "./observe.ts";
+import { liveServers, observeKubernetes, placementOf, unreadyServers } from "./observe.ts";
 import { OtherServers } from "./other-servers.ts";
-import { ownTurn } from "./own-turn.ts";
+import { ownSlot } from "./own-slot.ts";
 import { kubernetesPeriodMs } from "./pace.ts";
 import { Readmission } from "./readmission.ts";
 import { REGISTER_TOPIC, Registration } from "./registration.ts";
 import { Renewal } from "./renewal.ts";
 import { readRestorationId, restorationId } from "./restoration.ts";
-import { SlotReturn } from "./slot-return.ts";
+import { SlotReleaser } from "./slot-releaser.ts";
 
 /** Lets a package upgrade or an administrator restart a unit undisturbed. */
 const HOST_CHANGE_MS = 5_000;
@@ -59,7 +59,7 @@ export class KubernetesModule implements Module {
   readonly #modules: Dependencies;
   readonly #requests = new Notifier();
   readonly #others: OtherServers;
-  readonly #slot: SlotReturn;
+  readonly #slot: SlotReleaser;
   readonly #renewal: Renewal;
   readonly #readmission: Readmission;
   readonly #registration: Registration;
@@ -77,12 +77,12 @@ export class KubernetesModule implements Module {
       view,
       peers,
       patience,
-      onSlot: () => this.#slot.keep(),
-      keepAuthority: (seed) => feed({ kind: "authority", seed }),
+      onSlot: () => this.#slot.cancel(),
+      storeAuthority: (seed) => feed({ kind: "authority", seed }),
     });
-    this.#slot = new SlotReturn({
-      tell: (server, signal) => this.#others.tellChanged(server, signal),
-      servers: () => livingServers(view, self).map(({ nodeId }) => nodeId),
+    this.#slot = new SlotReleaser({
+      requestRelease: (server, signal) => this.#others.releaseSlot(server, signal),
+      servers: () => liveServers(view, self).map(({ nodeId }) => nodeId),
       clock,
       logger,
     });
@@ -95,7 +95,7 @@ export class KubernetesModule implements Module {
     };
     this.#renewal = new Renewal({
       ...certificates,
-      slot: ownTurn(() => controlPlane.slot, self),
+      slot: ownSlot(() => controlPlane.slot, self),
       record: async (at) => {
         if (!controlPlane.kube) throw new Error("this server's Kubernetes API is not available");
         await controlPlane.record({ kind: "renewal", nodeId: self, at }, { by: "renewal", at });
@@ -105,7 +105,7 @@ export class KubernetesModule implements Module {
     this.#readmission = new Readmission({
       ...certificates,
       placement: () => this.#placement,
-      helper: () => this.#others.ready,
+      readyServer: () => this.#others.ready,
       requestCredentials: (from, signal) =>
         this.#others.requestCredentials(from, "worker", "readmit", signal),
       logger: logger.child({ part: "readmission" }),
@@ -176,7 +176,7 @@ export class KubernetesModule implements Module {
     const membership = () => [
       observeKubernetes(view, self, true),
       balancedServers(view),
-      livingServers(view, self),
+      liveServers(view, self),
     ];
     const units = [UNITS.containerd, UNITS.balancer, UNITS.kubelet, ...Object.values(K3S_UNITS), AGENT_UNIT];
     const hostChanged = anyOf(systemUnits.changed(...units), directoryChanged(PATHS.cniFolder));
@@ -201,13 +201,13 @@ export class KubernetesModule implements Module {
     if (mesh.mtu() !== undefined && view.selfAddress !== undefined)
       await distribution.setServers(this.#placement);
     await this.#controller.round(signal);
-    await this.#slot.giveBack(signal);
+    await this.#slot.release(signal);
     return kubernetesPeriodMs({
       awaitsClocks: time.clocks.isIncomplete,
       isBusy:
         this.state !== "ready" ||
-        this.#controller.isTurnAwaited ||
-        this.#slot.isOwed ||
+        this.#controller.isRoleChangePending ||
+        this.#slot.isPending ||
         upgrade.node.isPending,
       certificatesMs: Math.min(this.#renewal.dueAt, this.#readmission.dueAt) - clock.now(),
       status: this.status,
@@ -254,14 +254,14 @@ export class KubernetesModule implements Module {
     const { mesh, time } = this.#modules;
     return new KubernetesController({
       distribution,
-      record: new ActRecordFile(settings.actRecordPath),
+      record: new OperationRecordFile(settings.operationRecordPath),
       observe: () => observeKubernetes(view, self, mesh.mtu() !== undefined),
       placement: () => this.#placement,
       requestCredentials: (from, role, act, signal) =>
         this.#others.requestCredentials(from, role, act, signal),
       askToStepDown: (from, mode, signal) => this.#others.askToStepDown(from, mode, signal),
-      onServerNoMore: () => feed({ kind: "forget-authority" }),
-      onChanged: (grantedBy) => this.#slot.owe(grantedBy),
+      onDemoted: () => feed({ kind: "forget-authority" }),
+      onChanged: (grantedBy) => this.#slot.schedule(grantedBy),
       onState: (state, epoch) =>
         description.update({
           kubernetes: { state, epoch },
@@ -275,7 +275,7 @@ export class KubernetesModule implements Module {
           servers: [self],
           decidedAt: Math.round(clock.wallTime()),
         }),
-      mayBegin: (signal, isBootstrapping) => time.clocks.mayBegin(signal, isBootstrapping),
+      mayStart: (signal, isBootstrapping) => time.clocks.mayStart(signal, isBootstrapping),
       maintain: (status, signal) => this.#maintain(status, signal),
       afterInit: () => createBaseObjects(distribution, settings.manifestsPath, timeoutScale),
       agent,

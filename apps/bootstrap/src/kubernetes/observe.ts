@@ -28,7 +28,7 @@ export function observeKubernetes(
 }
 
 /** The other servers that are alive, whether or not they are ready. */
-export function livingServers(view: View, self: NodeId): readonly OtherServer[] {
+export function liveServers(view: View, self: NodeId): readonly OtherServer[] {
   return view
     .members()
     .filter(

@@ -2,7 +2,7 @@ import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { JoinCredentials } from "@cluster-os/kubernetes";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import type { View } from "../view.ts";
-import { askForCredentials, JOIN_DONE_TOPIC } from "./credentials.ts";
+import { requestJoinCredentials, JOIN_DONE_TOPIC } from "./credentials.ts";
 import { askToStepDown } from "./step-down.ts";
 
 /** Long enough for two requests to a healthy API server. */
@@ -17,7 +17,7 @@ export interface OtherServersOptions {
   /** Called when this node may have been granted the etcd change lock. */
   readonly onSlot: () => void;
   /** Stores the authority key's seed, which a node receives when it becomes a server. */
-  readonly keepAuthority: (seed: Uint8Array) => Promise<void>;
+  readonly storeAuthority: (seed: Uint8Array) => Promise<void>;
 }
 
 /** The peer API client for the requests that this node sends to other servers to join or change its role. */
@@ -41,11 +41,11 @@ export class OtherServers {
     act: "join" | "promote" | "readmit",
     signal: AbortSignal,
   ): Promise<JoinCredentials | undefined> {
-    const { view, peers, onSlot, keepAuthority: storeAuthority } = this.#options;
+    const { view, peers, onSlot, storeAuthority } = this.#options;
     const address = view.find(from)?.meshAddress;
     if (address === undefined) return undefined;
     const request = { role, act, epoch: view.epoch.epoch, rolesEpoch: view.rolesEpoch };
-    const granted = await askForCredentials({ peers, from, address, request, signal });
+    const granted = await requestJoinCredentials({ peers, from, address, request, signal });
     if (granted && role === "server") onSlot();
     if (granted?.authoritySeed) await storeAuthority(granted.authoritySeed);
     return granted?.credentials;
@@ -61,7 +61,7 @@ export class OtherServers {
   }
 
   /** Asks a server to release this node's etcd change lock. Throws if the request fails. */
-  async tellChanged(to: NodeId, signal: AbortSignal): Promise<void> {
+  async releaseSlot(to: NodeId, signal: AbortSignal): Promise<void> {
     const { view, peers, patience } = this.#options;
     const address = view.find(to)?.meshAddress;
     if (address === undefined) throw new Error(`${nodeName(to)} is no longer a member`);

@@ -2,17 +2,17 @@ import type { NodeId } from "@cluster-os/identity";
 import type { RestoreRequest } from "@cluster-os/kubernetes";
 
 /** The operations that first set up Kubernetes on a node. An interrupted one is reset and repeated. */
-export type FirstAct = "init-server" | "join-server" | "join-worker";
+export type SetupOperation = "init-server" | "join-server" | "join-worker";
 
 /**
  * The operations that change a node's role in place. After an interruption, the server state is archived and the node is a
  * worker.
  */
-export type RoleAct = "promote" | "demote" | "set-aside";
+export type RoleOperation = "promote" | "demote" | "set-aside";
 
 /** The last operation on this node, as stored on disk. It is written before the operation starts, and again when it completes. */
-export interface ActRecord {
-  readonly act: FirstAct | RoleAct | "restore";
+export interface OperationRecord {
+  readonly act: SetupOperation | RoleOperation | "restore";
   /** The bootstrap epoch of the operation. An operation from an older epoch is void. */
   readonly epoch: number;
   /** The roles epoch of the operation, or of the last recovery since; 0 for the initial roles. */
@@ -35,7 +35,7 @@ export interface KubernetesObserved {
   readonly initialiser: NodeId | undefined;
   /** Whether a majority of the servers has joined. From then on the bootstrap epoch never changes. */
   readonly isEstablished: boolean;
-  readonly record: ActRecord | undefined;
+  readonly record: OperationRecord | undefined;
   /** The live servers that report a ready API server in this bootstrap epoch, lowest index first. */
   readonly readyServers: readonly NodeId[];
 }
@@ -55,7 +55,7 @@ export type KubernetesAction =
    */
   | {
       readonly kind: "recover";
-      readonly act: RoleAct;
+      readonly act: RoleOperation;
       readonly epoch: number;
       readonly from: NodeId | undefined;
     }
@@ -64,7 +64,7 @@ export type KubernetesAction =
   | { readonly kind: "serve" };
 
 /** Returns the node's role after the operation has completed. */
-export function roleAfter(act: ActRecord["act"]): "server" | "worker" {
+export function roleAfter(act: OperationRecord["act"]): "server" | "worker" {
   switch (act) {
     case "init-server":
     case "join-server":
@@ -125,7 +125,7 @@ function planSetup(observed: KubernetesObserved): KubernetesAction {
 }
 
 /** Plans a role change for a node that has joined. The node keeps its role while no other server is ready to assist. */
-function planRole(observed: KubernetesObserved, record: ActRecord): KubernetesAction {
+function planRole(observed: KubernetesObserved, record: OperationRecord): KubernetesAction {
   const { epoch } = record;
   const wanted = observed.servers.includes(observed.self) ? "server" : "worker";
   const from = otherReadyServer(observed);

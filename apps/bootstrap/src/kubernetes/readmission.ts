@@ -13,7 +13,7 @@ export interface ReadmissionOptions {
   readonly distribution: Pick<Distribution, "kubeletAccess" | "readmit" | "endReadmission">;
   readonly placement: () => NodePlacement;
   /** Returns another ready server. */
-  readonly helper: () => NodeId | undefined;
+  readonly readyServer: () => NodeId | undefined;
   /** Returns undefined if the server cannot grant credentials yet. */
   readonly requestCredentials: (from: NodeId, signal: AbortSignal) => Promise<JoinCredentials | undefined>;
   /** Whether this clock agrees with the reachable servers. With a wrong clock, a valid certificate can appear expired. */
@@ -78,7 +78,7 @@ export class Readmission {
   }
 
   async #request(signal: AbortSignal): Promise<JoinCredentials | undefined> {
-    const from = this.#options.helper();
+    const from = this.#options.readyServer();
     return from && this.#options.requestCredentials(from, signal);
   }
 }

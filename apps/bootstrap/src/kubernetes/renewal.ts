@@ -17,7 +17,7 @@ export interface RenewalSlot {
   /** Acquires or renews the lock, or returns why it cannot. "unreachable" refers to this node's API server. */
   readonly take: () => Promise<"taken" | "another node is changing the control plane" | "unreachable">;
   /** Releases the lock. Throws if the write fails; the lock then expires after {@link SLOT_SECONDS}. */
-  readonly giveBack: () => Promise<void>;
+  readonly release: () => Promise<void>;
 }
 
 export interface RenewalOptions {
@@ -39,7 +39,7 @@ export interface RenewalOptions {
 }
 
 /** The control-plane state that a renewal depends on. */
-export interface Surroundings extends Pick<KubernetesStatus, "kind" | "etcdMembers"> {
+export interface ControlPlaneHealth extends Pick<KubernetesStatus, "kind" | "etcdMembers"> {
   /** The names of the other servers that do not report a ready API server. */
   readonly unready: readonly string[];
 }
@@ -65,13 +65,13 @@ export class Renewal {
   }
 
   /** Checks the certificates if a check is due, and renews them if needed. Errors are thrown, and a later pass retries. */
-  async round(controlPlane: Surroundings, signal: AbortSignal): Promise<void> {
+  async round(controlPlane: ControlPlaneHealth, signal: AbortSignal): Promise<void> {
     const { distribution, clock, patience, logger } = this.#options;
     await this.#finishPending();
     if (clock.now() < this.#checkAt) return;
     this.#checkAt = clock.now() + CHECK_MS * patience;
     const state = await distribution.certificates();
-    const decision = judgeRenewal(state, controlPlane);
+    const decision = evaluateRenewal(state, controlPlane);
     if (decision.kind === "nothing") return this.#restartIfPending(controlPlane, signal);
     if (decision.kind === "wait") return this.#wait(state, decision.reason);
     const reason = await this.#reasonToWait(decision, signal);
@@ -82,12 +82,12 @@ export class Renewal {
     await this.#renew(controlPlane.kind === "server", signal);
   }
 
-  async #restartIfPending(controlPlane: Surroundings, signal: AbortSignal): Promise<void> {
+  async #restartIfPending(controlPlane: ControlPlaneHealth, signal: AbortSignal): Promise<void> {
     const { distribution, slot, logger } = this.#options;
     if (!(await distribution.isRestartPending?.())) return;
     const isServer = controlPlane.kind === "server";
     if (isServer) {
-      if (unwellControlPlane(controlPlane.etcdMembers, controlPlane.unready) !== undefined) return;
+      if (controlPlaneProblem(controlPlane.etcdMembers, controlPlane.unready) !== undefined) return;
       if ((await slot.take().catch(() => "unreachable")) !== "taken") return;
     }
     logger.info("restarting Kubernetes to apply its changed configuration");
@@ -163,7 +163,7 @@ export class Renewal {
     const { slot, clock, logger } = this.#options;
     if (this.#releaseBy === undefined) return;
     try {
-      if (clock.now() < this.#releaseBy) await slot.giveBack();
+      if (clock.now() < this.#releaseBy) await slot.release();
       this.#releaseBy = undefined;
     } catch (error) {
       logger.debug("could not release the etcd change lock yet", { reason: describeError(error) });
@@ -179,20 +179,20 @@ interface RenewNow {
   readonly isPressing: boolean;
 }
 
-export type RenewalVerdict =
+export type RenewalDecision =
   { readonly kind: "nothing" } | { readonly kind: "wait"; readonly reason: string } | RenewNow;
 
 /** Decides whether to renew certificates in this state now, given the state of the control plane. */
-export function judgeRenewal(
+export function evaluateRenewal(
   state: CertificateState,
-  { kind, etcdMembers, unready }: Surroundings,
-): RenewalVerdict {
+  { kind, etcdMembers, unready }: ControlPlaneHealth,
+): RenewalDecision {
   const takesTurn = kind === "server";
   switch (state) {
     case "current":
       return { kind: "nothing" };
     case "due": {
-      const reason = takesTurn ? unwellControlPlane(etcdMembers, unready) : undefined;
+      const reason = takesTurn ? controlPlaneProblem(etcdMembers, unready) : undefined;
       return reason === undefined
         ? { kind: "renew", takesTurn, isPressing: false }
         : { kind: "wait", reason };
@@ -212,7 +212,7 @@ export function judgeRenewal(
  * server is down. Restarting etcd on a server briefly removes a vote, so a renewal that is not urgent waits for all other
  * servers, including any that did not recover from their own renewal.
  */
-export function unwellControlPlane(
+export function controlPlaneProblem(
   members: readonly EtcdMemberStatus[],
   unready: readonly string[],
 ): string | undefined {

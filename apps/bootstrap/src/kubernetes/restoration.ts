@@ -23,11 +23,11 @@ interface PendingRestore {
 }
 
 /** Holds an administrator's request to restore etcd on this node until the controller's next pass executes it. */
-export class Restoration {
+export class RestoreQueue {
   #pending: PendingRestore | undefined;
 
   /** Queues the request. Resolves when the restore is complete. */
-  ask(request: RestoreRequest): Promise<void> {
+  enqueue(request: RestoreRequest): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#pending = { request, resolve, reject };
     });
@@ -38,7 +38,7 @@ export class Restoration {
   }
 
   /** Runs the restore and settles the requester's promise. An interrupted restore resumes from the operation record instead. */
-  async carryOut(run: () => Promise<void>): Promise<void> {
+  async execute(run: () => Promise<void>): Promise<void> {
     const pending = this.#pending;
     this.#pending = undefined;
     try {

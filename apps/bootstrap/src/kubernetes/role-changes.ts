@@ -1,10 +1,10 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { Distribution, JoinCredentials, KubernetesStatus, NodePlacement } from "@cluster-os/kubernetes";
 import type { Logger } from "@cluster-os/std";
-import type { KubernetesAction, RoleAct } from "./plan.ts";
+import type { KubernetesAction, RoleOperation } from "./plan.ts";
 
 /** The requests and notifications that a role change needs. */
-export interface RoleHelp {
+export interface RoleChangeHooks {
   /** Requests permission to step down. Returns whether etcd still lists this node, or undefined if it has to wait. */
   readonly askToStepDown: (
     from: NodeId,
@@ -14,10 +14,10 @@ export interface RoleHelp {
   /** Called when an operation has completed, so that the lock that `grantedBy` granted is released. */
   readonly onChanged: (grantedBy: NodeId) => void;
   /** Called when this node no longer has any server state. */
-  readonly onServerNoMore: () => Promise<void>;
+  readonly onDemoted: () => Promise<void>;
 }
 
-export interface RoleChangesOptions extends RoleHelp {
+export interface RoleChangesOptions extends RoleChangeHooks {
   readonly distribution: Pick<Distribution, "promote" | "demote" | "setAside" | "status" | "reset">;
   readonly placement: () => NodePlacement;
   readonly requestCredentials: (
@@ -26,16 +26,16 @@ export interface RoleChangesOptions extends RoleHelp {
     act: "join" | "promote",
     signal: AbortSignal,
   ) => Promise<JoinCredentials | undefined>;
-  readonly mayBegin: (signal: AbortSignal) => Promise<boolean>;
+  readonly mayStart: (signal: AbortSignal) => Promise<boolean>;
   readonly logger: Logger;
 }
 
 /** The controller's functions that update the operation record. */
-export interface ActBook {
-  readonly carryThrough: (act: RoleAct, epoch: number, run: () => Promise<void>) => Promise<void>;
-  readonly begin: (act: RoleAct, epoch: number) => Promise<void>;
-  readonly end: (act: RoleAct, epoch: number) => Promise<void>;
-  readonly forget: () => Promise<void>;
+export interface OperationRecorder {
+  readonly run: (act: RoleOperation, epoch: number, run: () => Promise<void>) => Promise<void>;
+  readonly start: (act: RoleOperation, epoch: number) => Promise<void>;
+  readonly complete: (act: RoleOperation, epoch: number) => Promise<void>;
+  readonly clear: () => Promise<void>;
 }
 
 type Change = Extract<KubernetesAction, { readonly kind: "promote" | "step-down" }>;
@@ -44,9 +44,9 @@ type Recovery = Extract<KubernetesAction, { readonly kind: "recover" }>;
 /** Promotes a worker, demotes a server, and finishes or rolls back an interrupted role change. */
 export class RoleChanges {
   readonly #options: RoleChangesOptions;
-  readonly #operations: ActBook;
+  readonly #operations: OperationRecorder;
 
-  constructor(options: RoleChangesOptions, operations: ActBook) {
+  constructor(options: RoleChangesOptions, operations: OperationRecorder) {
     this.#options = options;
     this.#operations = operations;
   }
@@ -62,7 +62,7 @@ export class RoleChanges {
     const status = await distribution.status(signal);
     if (act === "promote" && isHealthyServer(status, placement().nodeName)) {
       logger.info("the promotion had already completed");
-      return this.#operations.end("promote", epoch);
+      return this.#operations.complete("promote", epoch);
     }
     if (from === undefined) return;
     const response = await this.#options.askToStepDown(from, "set-aside", signal);
@@ -72,11 +72,11 @@ export class RoleChanges {
   }
 
   async #promote(epoch: number, from: NodeId, signal: AbortSignal): Promise<boolean> {
-    const { distribution, placement, requestCredentials, onChanged, mayBegin: mayStart } = this.#options;
+    const { distribution, placement, requestCredentials, onChanged, mayStart } = this.#options;
     if (!(await mayStart(signal))) return false;
     const credentials = await requestCredentials(from, "server", "promote", signal);
     if (credentials?.role !== "server") return false;
-    await this.#operations.carryThrough("promote", epoch, () =>
+    await this.#operations.run("promote", epoch, () =>
       distribution.promote({ ...placement(), credentials }, signal),
     );
     onChanged(from);
@@ -84,14 +84,14 @@ export class RoleChanges {
   }
 
   async #stepDown(epoch: number, from: NodeId, signal: AbortSignal): Promise<boolean> {
-    const { distribution, askToStepDown, onChanged, onServerNoMore: onDemoted } = this.#options;
+    const { distribution, askToStepDown, onChanged, onDemoted } = this.#options;
     const response = await askToStepDown(from, "demote", signal);
     if (!response) return false;
     if (!response.isMember) {
       await this.#archive(epoch, from, signal);
       return true;
     }
-    await this.#operations.carryThrough("demote", epoch, async () => {
+    await this.#operations.run("demote", epoch, async () => {
       await distribution.demote(signal);
       // Inside the operation, so that the authority key is dropped even if the operation is interrupted here.
       await onDemoted();
@@ -101,13 +101,13 @@ export class RoleChanges {
   }
 
   async #archive(epoch: number, from: NodeId, signal: AbortSignal): Promise<void> {
-    const { distribution, onChanged, onServerNoMore: onDemoted } = this.#options;
-    await this.#operations.begin("set-aside", epoch);
+    const { distribution, onChanged, onDemoted } = this.#options;
+    await this.#operations.start("set-aside", epoch);
     await distribution.setAside(signal);
     await onDemoted();
     const { kind } = await distribution.status(signal);
-    if (kind === "worker") await this.#operations.end("set-aside", epoch);
-    else await this.#operations.forget();
+    if (kind === "worker") await this.#operations.complete("set-aside", epoch);
+    else await this.#operations.clear();
     onChanged(from);
   }
 }

@@ -1,9 +1,9 @@
-import { StepDownAnswer, StepDownRequest } from "@cluster-os/api";
+import { StepDownResponse, StepDownRequest } from "@cluster-os/api";
 import { decodeCbor, encodeCbor, nodeName, type NodeId } from "@cluster-os/identity";
 import type { Distribution, EtcdMemberStatus } from "@cluster-os/kubernetes";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
-import type { RecordAct } from "../server/audit/log.ts";
+import type { RecordAuditEvent } from "../server/audit/log.ts";
 import type { JoinSlot } from "./join-slot.ts";
 
 export const STEP_DOWN_TOPIC = "step-down";
@@ -17,7 +17,7 @@ export interface StepDownOptions {
   readonly rolesEpoch: () => number;
   /** The node IDs of the elected servers. */
   readonly servers: () => readonly NodeId[];
-  readonly record: RecordAct;
+  readonly record: RecordAuditEvent;
 }
 
 /**
@@ -41,7 +41,7 @@ export function stepDownHandler(options: StepDownOptions): PeerHandler {
     // An elected server may roll back an incomplete promotion, after which it is promoted again.
     if (isElected && request.wish === "demote")
       throw new PeerApiError(409, `${name} is still an elected server`);
-    const decision = judgeStepDown({
+    const decision = evaluateStepDown({
       name,
       members: await options.members(signal),
       servers: options.servers().map(nodeName),
@@ -54,11 +54,11 @@ export function stepDownHandler(options: StepDownOptions): PeerHandler {
     const { rolesEpoch: epoch, wish } = request;
     await options.record({ kind: "step-down", nodeId: from, epoch, wish }, from);
     if (decision.kind === "remove") await options.distribution.removeVoter(name, signal);
-    return encodeCbor({ isMember: decision.kind === "hand-over" } satisfies StepDownAnswer);
+    return encodeCbor({ isMember: decision.kind === "hand-over" } satisfies StepDownResponse);
   };
 }
 
-export type StepDownVerdict =
+export type StepDownDecision =
   /** The node leaves etcd gracefully by itself. */
   | { readonly kind: "hand-over" }
   /** This server removes the node's etcd member. */
@@ -68,13 +68,13 @@ export type StepDownVerdict =
   | { readonly kind: "wait"; readonly reason: string };
 
 /** Decides from etcd's member list how a server steps down. */
-export function judgeStepDown(input: {
+export function evaluateStepDown(input: {
   readonly name: string;
   readonly members: readonly EtcdMemberStatus[];
   /** The names of the elected servers. */
   readonly servers: readonly string[];
   readonly wish: StepDownRequest["wish"];
-}): StepDownVerdict {
+}): StepDownDecision {
   const { name, members, servers, wish } = input;
   if (members.length === 0) return { kind: "wait", reason: "etcd is not responding" };
   const own = members.find((member) => member.name === name);
@@ -94,7 +94,7 @@ export function judgeStepDown(input: {
   return { kind: wish === "demote" ? "hand-over" : "remove" };
 }
 
-export interface StepDownAsk {
+export interface StepDownCall {
   readonly peers: Pick<PeerApiClient, "ask">;
   readonly from: NodeId;
   readonly address: string;
@@ -104,7 +104,7 @@ export interface StepDownAsk {
 }
 
 /** Asks a ready server how to step down. Returns undefined if the request should be retried in the next pass. */
-export async function askToStepDown(options: StepDownAsk): Promise<StepDownAnswer | undefined> {
+export async function askToStepDown(options: StepDownCall): Promise<StepDownResponse | undefined> {
   const { rolesEpoch, wish } = options;
   const body = encodeCbor({ rolesEpoch, wish } satisfies StepDownRequest);
   try {
@@ -115,7 +115,7 @@ export async function askToStepDown(options: StepDownAsk): Promise<StepDownAnswe
       body,
       signal: options.signal,
     };
-    return StepDownAnswer.parse(decodeCbor(await options.peers.ask(call)));
+    return StepDownResponse.parse(decodeCbor(await options.peers.ask(call)));
   } catch (error) {
     if (error instanceof PeerApiError && error.status === 503) return undefined;
     throw error;

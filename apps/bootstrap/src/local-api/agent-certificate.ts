@@ -2,12 +2,12 @@ import { X509Certificate } from "node:crypto";
 import {
   AgentCertificateRequest,
   IssuedAgentCertificate,
-  type AgentCertificateAnswer,
+  type AgentCertificateResponse,
 } from "@cluster-os/api";
 import { decodeCbor, encodeCbor, nodeName, type NodeId } from "@cluster-os/identity";
 import { API_URL } from "@cluster-os/kubernetes";
 import type { PeerApiClient } from "../peer-api/client.ts";
-import { askInTurn } from "../peer-api/in-turn.ts";
+import { requestWithFailover } from "../peer-api/failover.ts";
 import {
   CERTIFICATE_TOPIC,
   issueFor,
@@ -28,7 +28,9 @@ export interface AgentCertificateOptions {
  * Gets a client certificate for this node's node-agent. A ready server requests it from the API directly. Other nodes ask the
  * ready servers, which authenticate them by their signature.
  */
-export async function certificateOfAgent(options: AgentCertificateOptions): Promise<AgentCertificateAnswer> {
+export async function certificateOfAgent(
+  options: AgentCertificateOptions,
+): Promise<AgentCertificateResponse> {
   const { self } = options;
   const issued = await issue(options);
   return {
@@ -47,6 +49,6 @@ async function issue(options: AgentCertificateOptions): Promise<IssuedAgentCerti
     return address === undefined ? [] : [{ to, address }];
   });
   const body = encodeCbor(AgentCertificateRequest.parse({ csrPem }));
-  const response = await askInTurn(peers, servers, { topic: CERTIFICATE_TOPIC, body, signal });
+  const response = await requestWithFailover(peers, servers, { topic: CERTIFICATE_TOPIC, body, signal });
   return IssuedAgentCertificate.parse(decodeCbor(response));
 }

@@ -2,11 +2,11 @@ import type { NodeStatus } from "@cluster-os/api";
 import { readHostNetworks } from "@cluster-os/mesh/drivers";
 import type { DepartureModule } from "../departure/module.ts";
 import type { FirewallModule } from "../firewall/module.ts";
-import { underlayAddresses } from "../host/machine.ts";
+import { underlayAddresses } from "../host/inventory.ts";
 import type { ImagesModule } from "../images/module.ts";
 import type { KubernetesModule } from "../kubernetes/module.ts";
 import { addressPlanProblems } from "../mesh/address-plan-problems.ts";
-import { lookAtMesh, type MeshSight } from "../mesh/interface.ts";
+import { observeMesh, type MeshObservation } from "../mesh/interface.ts";
 import type { MeshModule } from "../mesh/module.ts";
 import type { Module, ModuleContext } from "../module.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
@@ -61,7 +61,7 @@ export function statusModule(context: ModuleContext, modules: Dependencies): Sta
 async function nodeStatus(context: ModuleContext, modules: Dependencies): Promise<NodeStatus> {
   const { protocol, view, version, config, steps, clock } = context;
   const { mesh, firewall, time, controlPlane, kubernetes, images, departure } = modules;
-  const device: MeshSight = mesh.mtu() === undefined ? {} : await lookAtMesh(context.mesh);
+  const device: MeshObservation = mesh.mtu() === undefined ? {} : await observeMesh(context.mesh);
   return nodeReport({
     protocol: protocol.status,
     view,

@@ -3,10 +3,10 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import {
   AgentCertificateRequest,
   findEndpoint,
-  type AgentCertificateAnswer,
+  type AgentCertificateResponse,
   type ClusterStatus,
   type FirewallReport,
-  type LeaveAnswer,
+  type LeaveResponse,
   type LocalApiAccess,
   type LocalApiName,
   type LocalApiProblem,
@@ -19,13 +19,13 @@ import {
   SupportReportRequest,
   ReleaseRequest,
   UpgradeRequest,
-  type AuditAnswer,
+  type AuditResponse,
   type JoinKeyList,
   type PendingNodeEntry,
-  type RecoverAnswer,
-  type RevokeAnswer,
+  type RecoverResponse,
+  type RevokeResponse,
   type RingKeyReport,
-  type SupportReportAnswer,
+  type SupportReportResponse,
   type ReleaseReport,
   type UpgradeReport,
 } from "@cluster-os/api";
@@ -34,35 +34,35 @@ import { z } from "zod";
 import { PeerApiError } from "../peer-api/protocol.ts";
 
 /** The local API's handlers, by endpoint. */
-export interface LocalApiAnswers {
+export interface LocalApiHandlers {
   status(): Promise<NodeStatus>;
   cluster(): Promise<ClusterStatus>;
   members(): Promise<MemberList>;
   firewall(): Promise<FirewallReport>;
-  agentCertificate(request: AgentCertificateRequest, signal: AbortSignal): Promise<AgentCertificateAnswer>;
+  agentCertificate(request: AgentCertificateRequest, signal: AbortSignal): Promise<AgentCertificateResponse>;
   ringKeys(): Promise<RingKeyReport>;
   rotateRingKey(): Promise<RingKeyReport>;
   /** Aborting the signal cancels the departure during the handover. */
-  leave(request: LeaveRequest, signal: AbortSignal): Promise<LeaveAnswer>;
-  recover(request: RecoverRequest): Promise<RecoverAnswer>;
+  leave(request: LeaveRequest, signal: AbortSignal): Promise<LeaveResponse>;
+  recover(request: RecoverRequest): Promise<RecoverResponse>;
   release(): Promise<ReleaseReport>;
   upgradeRelease(request: ReleaseRequest): Promise<ReleaseReport>;
   cancelRelease(): Promise<ReleaseReport>;
   upgrade(): Promise<UpgradeReport>;
   upgradeKubernetes(request: UpgradeRequest): Promise<UpgradeReport>;
-  revoke(request: RevokeRequest): Promise<RevokeAnswer>;
+  revoke(request: RevokeRequest): Promise<RevokeResponse>;
   pending(): Promise<readonly PendingNodeEntry[]>;
   approve(request: ApproveRequest): Promise<PendingNodeEntry>;
   joinKeys(): Promise<JoinKeyList>;
   rotateJoinKey(): Promise<JoinKeyList>;
-  supportReport(request: SupportReportRequest, signal: AbortSignal): Promise<SupportReportAnswer>;
-  audit(): Promise<AuditAnswer>;
+  supportReport(request: SupportReportRequest, signal: AbortSignal): Promise<SupportReportResponse>;
+  audit(): Promise<AuditResponse>;
 }
 
 export interface LocalApiOptions {
   /** One socket per access level. Permission to open a socket is permission to use its endpoints. */
   readonly sockets: Readonly<Record<LocalApiAccess, string>>;
-  readonly answers: LocalApiAnswers;
+  readonly handlers: LocalApiHandlers;
   readonly logger: Logger;
 }
 
@@ -131,7 +131,7 @@ async function respond(
     response.on("close", () => disconnected.abort(new Error("the client closed the connection")));
     send(
       200,
-      await dispatch(options.answers, endpoint, request, AbortSignal.any([signal, disconnected.signal])),
+      await dispatch(options.handlers, endpoint, request, AbortSignal.any([signal, disconnected.signal])),
     );
   } catch (error) {
     if (error instanceof PeerApiError) return refuse(error.status, { error: describeError(error) });
@@ -143,7 +143,7 @@ async function respond(
 }
 
 async function dispatch(
-  handlers: LocalApiAnswers,
+  handlers: LocalApiHandlers,
   endpoint: LocalApiName,
   request: IncomingMessage,
   signal: AbortSignal,

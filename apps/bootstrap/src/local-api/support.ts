@@ -1,6 +1,6 @@
 import { buffer } from "node:stream/consumers";
 import { createGzip } from "node:zlib";
-import type { SupportReportAnswer } from "@cluster-os/api";
+import type { SupportReportResponse } from "@cluster-os/api";
 import { execa } from "execa";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
@@ -29,7 +29,7 @@ export async function fetchSupportReport(
   peers: PeerApiClient,
   node: string,
   signal: AbortSignal,
-): Promise<SupportReportAnswer> {
+): Promise<SupportReportResponse> {
   const found = view.members().find(({ member }) => member.name === node);
   if (!found) throw new PeerApiError(400, `${node} is not a member`);
   const call = { to: found.member.nodeId, address: found.meshAddress, topic: SUPPORT_TOPIC };

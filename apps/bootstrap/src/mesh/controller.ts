@@ -1,10 +1,10 @@
 import { nodeName, type AgreementKey, type NodeId } from "@cluster-os/identity";
 import {
   meshAddress,
-  meshWish,
+  desiredMesh,
   planDevice,
   planLink,
-  type MeshWish,
+  type DesiredMesh,
   WireGuardError,
   type DeviceState,
 } from "@cluster-os/mesh";
@@ -34,7 +34,7 @@ export interface MeshControllerOptions {
 export class MeshController {
   readonly #options: MeshControllerOptions;
   /** The last applied state. It distinguishes an endpoint that gossip changed from one to which WireGuard roamed. */
-  #previous: MeshWish | undefined;
+  #previous: DesiredMesh | undefined;
   readonly #unproven = new Set<NodeId>();
 
   constructor(options: MeshControllerOptions) {
@@ -47,7 +47,7 @@ export class MeshController {
     if (!seen) return;
     this.#logUnproven(seen.unproven);
     const { privateKey, publicKey } = key();
-    const desired = meshWish({ ...seen, privateKey, publicKey, listenPort });
+    const desired = desiredMesh({ ...seen, privateKey, publicKey, listenPort });
     const change = planDevice(await this.#observe(signal), desired, clock.wallTime(), this.#previous);
     if (change) {
       await mesh.device.configure(MESH_INTERFACE, change);

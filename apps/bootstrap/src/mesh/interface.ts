@@ -17,10 +17,10 @@ export interface MeshInterface {
 }
 
 /** Reads the interface's state, or returns why it cannot be read: its daemon may just have died. */
-export async function lookAtMesh({
+export async function observeMesh({
   implementation,
   device,
-}: Pick<MeshInterface, "implementation" | "device">): Promise<MeshSight> {
+}: Pick<MeshInterface, "implementation" | "device">): Promise<MeshObservation> {
   try {
     return { mesh: { implementation, device: await device.get(MESH_INTERFACE) } };
   } catch (error) {
@@ -29,7 +29,7 @@ export async function lookAtMesh({
   }
 }
 
-export interface MeshSight {
+export interface MeshObservation {
   readonly mesh?: { readonly implementation: MeshImplementation; readonly device: DeviceState };
   readonly error?: string;
 }

@@ -1,8 +1,8 @@
 import { WireGuardKeyFiles } from "@cluster-os/identity/drivers";
-import { lookAtPath, ROTATION_POLICY } from "@cluster-os/mesh";
+import { probePath, ROTATION_POLICY } from "@cluster-os/mesh";
 import { anyOf, distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
 import type { LoopSpec } from "@cluster-os/reconcile/drivers";
-import { underlayAddresses } from "../host/machine.ts";
+import { underlayAddresses } from "../host/inventory.ts";
 import type { Module, ModuleContext } from "../module.ts";
 import { DEFAULT_WIREGUARD_PORT } from "../protocol/description.ts";
 import { delayed, ipv4Changed, networkChanged, recording } from "../triggers.ts";
@@ -48,7 +48,7 @@ export function meshModule(context: ModuleContext): MeshModule {
   const keys: MeshKeys = new MeshKeys({
     nodeId: self,
     current: context.keys.wireguard,
-    files: new WireGuardKeyFiles(context.settings.identityFolder, context.rng, () => clock.wallTime()),
+    files: new WireGuardKeyFiles(context.settings.identityDirectory, context.rng, () => clock.wallTime()),
     onAnnounced: () => description.update({ keys: keys.described() }),
     onSwitched: keyOrMtuChanges.notify,
     logger,
@@ -56,7 +56,7 @@ export function meshModule(context: ModuleContext): MeshModule {
   const paths = new PathWatch({
     peers: () => meshPeers(view, self),
     mtu: () => mtu,
-    look: (address, bytes, signal) => lookAtPath(ping, address, bytes, signal),
+    probe: (address, bytes, signal) => probePath(ping, address, bytes, signal),
     onLimit: keyOrMtuChanges.notify,
     clock,
     logger,

@@ -1,6 +1,6 @@
 import { BlockList, isIPv4 } from "node:net";
 import { parseEndpoint } from "@cluster-os/mesh";
-import type { UnderlayLink } from "../host/machine.ts";
+import type { UnderlayLink } from "../host/inventory.ts";
 
 /** The addresses of a node that has WiFi, by the kind of their link. */
 export interface AnnouncedLinks {

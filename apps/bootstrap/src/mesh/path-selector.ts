@@ -6,7 +6,7 @@ import {
   type WireGuardDevice,
 } from "@cluster-os/mesh";
 import { CHANGE_FIELD, toHex, type Clock, type Instant, type Logger } from "@cluster-os/std";
-import type { UnderlayLink } from "../host/machine.ts";
+import type { UnderlayLink } from "../host/inventory.ts";
 import { costOf, hostOf, pathsTo, type AnnouncedLinks, type Path } from "./path-choice.ts";
 
 /** A better path must respond in this many consecutive passes, so that a loose cable is not used. */

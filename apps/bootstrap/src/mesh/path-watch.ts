@@ -1,4 +1,4 @@
-import { smallerMtu, type PathCarries } from "@cluster-os/mesh";
+import { smallerMtu, type PathProbeResult } from "@cluster-os/mesh";
 import type { Clock, Instant, Logger } from "@cluster-os/std";
 
 /** The interval between probes of a working path. Paths rarely change, and a probe is a dozen packets. */
@@ -15,7 +15,7 @@ export interface PathWatchOptions {
   readonly peers: () => readonly { readonly name: string; readonly address: string }[];
   /** The mesh interface's current MTU in bytes; undefined until it is up. */
   readonly mtu: () => number | undefined;
-  readonly look: (address: string, bytes: number, signal: AbortSignal) => Promise<PathCarries>;
+  readonly probe: (address: string, bytes: number, signal: AbortSignal) => Promise<PathProbeResult>;
   /** Called when the mesh interface needs another MTU. */
   readonly onLimit: () => void;
   readonly clock: Clock;
@@ -58,7 +58,7 @@ export class PathWatch {
 
   /** Probes the peers that are due. Returns the milliseconds until the next pass if it should run early. */
   async round(signal: AbortSignal): Promise<number | void> {
-    const { peers, mtu, look: probe, clock } = this.#options;
+    const { peers, mtu, probe, clock } = this.#options;
     const bytes = mtu();
     if (bytes === undefined) return;
     const now = clock.now();

@@ -14,7 +14,7 @@ export function monitoringModule(
 ): Module {
   const { view, description, clusterSettings } = context;
   const monitoring = new Monitoring({
-    machine: context,
+    daemon: context,
     controlPlane,
     view,
     isReady: () => description.isReady,

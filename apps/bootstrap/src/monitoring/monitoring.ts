@@ -22,7 +22,7 @@ const HEAD_START_MS = 120_000;
 const TARGETS_LIFE_MS = 10_000;
 
 export interface MonitoringOptions {
-  readonly machine: DaemonOptions;
+  readonly daemon: DaemonOptions;
   readonly controlPlane: Pick<ControlPlane, "kube">;
   readonly view: View;
   readonly isReady: () => boolean;
@@ -42,11 +42,11 @@ export class Monitoring implements Disposable {
 
   constructor(options: MonitoringOptions) {
     this.#options = options;
-    this.#startedAt = options.machine.clock.now();
+    this.#startedAt = options.daemon.clock.now();
   }
 
   async round(signal: AbortSignal): Promise<number | void> {
-    const { machine: daemon, view, isReady, isMeshUp } = this.#options;
+    const { daemon, view, isReady, isMeshUp } = this.#options;
     const address = view.selfAddress;
     const isEarly = !isReady() && daemon.clock.now() - this.#startedAt < HEAD_START_MS;
     if (address === undefined || !isMeshUp() || isEarly) return 5000;
@@ -67,11 +67,11 @@ export class Monitoring implements Disposable {
   }
 
   get #isServer(): boolean {
-    return this.#options.view.isServer(this.#options.machine.keys.identity.nodeId);
+    return this.#options.view.isServer(this.#options.daemon.keys.identity.nodeId);
   }
 
   #routes(): Routes {
-    const { mesh, clock } = this.#options.machine;
+    const { mesh, clock } = this.#options.daemon;
     return new Map<string, () => Promise<string | object>>([
       ["/targets", () => this.#targets()],
       ["/overview", async () => this.#overview ?? {}],
@@ -86,7 +86,7 @@ export class Monitoring implements Disposable {
 
   /** While the API is down, the nodes are still listed, with the pods that were last known. */
   async #targets(): Promise<readonly TargetGroup[]> {
-    const { view, controlPlane, machine: daemon } = this.#options;
+    const { view, controlPlane, daemon } = this.#options;
     if (!this.#isServer)
       throw new Error("this node is a worker; ask a server, which `cluster-os members` lists");
     const { kube } = controlPlane;
@@ -104,7 +104,7 @@ export class Monitoring implements Disposable {
   }
 
   async #observe(prometheus: string | undefined, signal: AbortSignal): Promise<ClusterOverview> {
-    const { controlPlane, machine: daemon } = this.#options;
+    const { controlPlane, daemon } = this.#options;
     const { kube } = controlPlane;
     // `status` and the alerts report an API that is down.
     this.#services = (kube && (await readServices(kube, limited(signal)).catch(() => undefined))) ?? {};
@@ -113,7 +113,7 @@ export class Monitoring implements Disposable {
   }
 
   async #alerts(address: string, signal: AbortSignal): Promise<string[] | undefined> {
-    const name = nodeName(this.#options.machine.keys.identity.nodeId);
+    const name = nodeName(this.#options.daemon.keys.identity.nodeId);
     if (!hasPrometheus()) return [`PrometheusMissing: run \`apt-get install prometheus\` on ${name}`];
     try {
       const response = await getText(
@@ -130,7 +130,7 @@ export class Monitoring implements Disposable {
   }
 
   async #queryServer(path: string, signal: AbortSignal): Promise<string | undefined> {
-    const { view, machine: daemon } = this.#options;
+    const { view, daemon } = this.#options;
     const servers = view
       .members()
       .filter(({ member }) => member.status === "alive" && view.isServer(member.nodeId));

@@ -1,7 +1,7 @@
 import { PEER_API_PORT } from "@cluster-os/api";
 import { openSealed, signRecord, type AgreementKey, type Identity, type NodeId } from "@cluster-os/identity";
 import type { Rng } from "@cluster-os/std";
-import { answerPurpose, PeerApiError, PeerRequestRecord } from "./protocol.ts";
+import { responsePurpose, PeerApiError, PeerRequestRecord } from "./protocol.ts";
 
 export interface PeerCall {
   readonly to: NodeId;
@@ -35,6 +35,6 @@ export class PeerApiClient {
     });
     if (!response.ok) throw new PeerApiError(response.status, await response.text());
     const sealed = new Uint8Array(await response.arrayBuffer());
-    return openSealed(this.#sealing, sealed, answerPurpose(call.topic, nonce));
+    return openSealed(this.#sealing, sealed, responsePurpose(call.topic, nonce));
   }
 }

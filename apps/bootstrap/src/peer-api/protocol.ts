@@ -26,7 +26,7 @@ export const PeerRequestRecord: RecordType<PeerRequest> = {
 };
 
 /** Returns the purpose string of a response's sealed box, which binds the response to its request. */
-export function answerPurpose(topic: string, nonce: Uint8Array): string {
+export function responsePurpose(topic: string, nonce: Uint8Array): string {
   return `peer-api/${topic}/${Buffer.from(nonce).toString("hex")}`;
 }
 
@@ -46,7 +46,7 @@ export class PeerApiError extends Error {
 export type PeerHandler = (from: NodeId, body: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
 
 /** Decodes a request's body with its topic's schema. Throws a PeerApiError (400) that describes a mismatch. */
-export function openBody<Body extends z.ZodType>(
+export function parseBody<Body extends z.ZodType>(
   topic: string,
   shape: Body,
   bytes: Uint8Array,

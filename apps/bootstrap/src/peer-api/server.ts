@@ -2,7 +2,7 @@ import { PEER_API_PORT } from "@cluster-os/api";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { nodeIdOf, openRecord, sealTo, type NodeId } from "@cluster-os/identity";
 import { describeError, type Logger, type Rng } from "@cluster-os/std";
-import { answerPurpose, PeerApiError, PeerRequestRecord, type PeerHandler } from "./protocol.ts";
+import { responsePurpose, PeerApiError, PeerRequestRecord, type PeerHandler } from "./protocol.ts";
 
 const BODY_LIMIT_BYTES = 64 * 1024;
 
@@ -84,7 +84,7 @@ async function handle(
   const handler = options.handlers[payload.topic];
   if (!handler) throw new PeerApiError(404, `there is no topic ${payload.topic}`);
   const body = await handler(from, payload.body, signal);
-  return sealTo(member.sealingKey, body, answerPurpose(payload.topic, payload.nonce), options.rng);
+  return sealTo(member.sealingKey, body, responsePurpose(payload.topic, payload.nonce), options.rng);
 }
 
 async function readBody(request: IncomingMessage): Promise<Uint8Array> {

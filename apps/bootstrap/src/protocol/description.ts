@@ -1,6 +1,6 @@
 import { RETIRING_ROLES, type ClusterConfigFile, type KubernetesState, type Retiring } from "@cluster-os/api";
 import { serverLimits, type FlushHistory } from "@cluster-os/election";
-import type { MachineCapabilities, UnderlayLink } from "../host/machine.ts";
+import type { HostCapabilities, UnderlayLink } from "../host/inventory.ts";
 import type { DescribedKeys } from "../mesh/keys.ts";
 import { announceLinks } from "../mesh/path-choice.ts";
 
@@ -11,8 +11,8 @@ export const DEFAULT_WIREGUARD_PORT = 51820;
 export type Role = "server" | "worker";
 
 /** The facts about a node that do not change while bootstrap runs. */
-export interface MachineFacts {
-  readonly capabilities: MachineCapabilities;
+export interface NodeFacts {
+  readonly capabilities: HostCapabilities;
   readonly version: string;
   readonly config: ClusterConfigFile;
   readonly distribution: { readonly name: string };
@@ -36,7 +36,7 @@ export interface Progress {
 }
 
 /** Builds the description that this node gossips about itself. The protocol adds its own keys. */
-export function describeMachine(facts: MachineFacts, progress: Progress) {
+export function describeNode(facts: NodeFacts, progress: Progress) {
   const { capabilities, version, config } = facts;
   return {
     gossipPort: config.gossipPort ?? DEFAULT_GOSSIP_PORT,
@@ -57,7 +57,7 @@ export function describeMachine(facts: MachineFacts, progress: Progress) {
 
 /** The part of the description that follows from the hardware. */
 export function describeHost(
-  { capabilities, config, distribution }: MachineFacts,
+  { capabilities, config, distribution }: NodeFacts,
   { flushes, links }: HostState,
 ) {
   const limits = serverLimits({

@@ -1,8 +1,8 @@
-import { NodeProtocol, patientFormation, type OwnDescription } from "@cluster-os/formation";
-import { patientMembership } from "@cluster-os/membership";
+import { NodeProtocol, scaledFormationConfig, type OwnDescription } from "@cluster-os/formation";
+import { scaledMembershipConfig } from "@cluster-os/membership";
 import { fromBase64 } from "@cluster-os/std";
 import type { DaemonOptions } from "../daemon-options.ts";
-import { readSubnets } from "../host/machine.ts";
+import { readSubnets } from "../host/inventory.ts";
 
 /** Creates this node's protocol from the config file and the saved state. */
 export function openProtocol(
@@ -23,10 +23,10 @@ export function openProtocol(
     ...(config.addressPlan && { addressPlan: config.addressPlan }),
     seeds: config.seeds ?? [],
     config: {
-      ...patientFormation(patience),
+      ...scaledFormationConfig(patience),
       ...(config.maxServers !== undefined && { maxServers: config.maxServers }),
     },
-    membershipConfig: patientMembership(patience),
+    membershipConfig: scaledMembershipConfig(patience),
     rng,
     wallTime: () => clock.wallTime(),
     now: clock.now(),

@@ -4,16 +4,16 @@ import { isUnderlayInterface } from "@cluster-os/mesh/drivers";
 import { distinct, Notifier } from "@cluster-os/reconcile";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { DaemonOptions } from "../daemon-options.ts";
-import { readUnderlayLinks } from "../host/machine.ts";
+import { readUnderlayLinks } from "../host/inventory.ts";
 import { proveMeshKey } from "../mesh/keys.ts";
 import type { ProtocolAccess } from "../module.ts";
 import { delayed, networkChanged } from "../triggers.ts";
 import { View } from "../view.ts";
-import { DEFAULT_GOSSIP_PORT, describeMachine } from "./description.ts";
+import { DEFAULT_GOSSIP_PORT, describeNode } from "./description.ts";
 import { ProtocolDriver, type OuterEffect, type ProtocolOutlets } from "./driver.ts";
 import { logEffect } from "./log-effect.ts";
 import { openProtocol } from "./open.ts";
-import { startRehearsal } from "./rehearsal.ts";
+import { startWarmUp } from "./warm-up.ts";
 import { SelfDescription } from "./self-description.ts";
 import { StateFile } from "./state-file.ts";
 
@@ -50,7 +50,7 @@ export class ProtocolRuntime implements AsyncDisposable {
       },
       host: { flushes: undefined, links: readUnderlayLinks() },
     });
-    const describe = () => describeMachine(options, description.current);
+    const describe = () => describeNode(options, description.current);
     const protocol = openProtocol(options, describe(), state);
     const stateFile = new StateFile({ path: settings.protocolStatePath, logger });
     this.#driver = new ProtocolDriver({ protocol, outlets: this.#outlets(stateFile), clock, logger });
@@ -93,7 +93,7 @@ export class ProtocolRuntime implements AsyncDisposable {
     );
     this.#resources.use(this.#driver);
     steps.reach("searching");
-    this.#resources.use(startRehearsal(this.#options));
+    this.#resources.use(startWarmUp(this.#options));
   }
 
   /** Runs the protocol's first step, which starts its timer. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
-import type { Subnets } from "../host/machine.ts";
+import type { Subnets } from "../host/inventory.ts";
 
 /** Before the cluster forms, a new DHCP lease must be seen quickly. A member's networks only go into its beacons. */
 const UNSETTLED_MS = 250;

@@ -1,6 +1,6 @@
 import type { NodeProtocol, NodeProtocolInput } from "@cluster-os/formation";
-import type { Trust } from "../server/admission/desk.ts";
-import type { OtherClusters } from "../server/merge/merger.ts";
+import type { Trust } from "../server/admission/admission-service.ts";
+import type { OtherClusters } from "../server/merge/controller.ts";
 
 export interface TrustOutlets {
   /** Passes an input to the protocol. Resolves once its effects have been executed. */
@@ -17,7 +17,7 @@ export function trustOf(protocol: NodeProtocol, { feed, changed }: TrustOutlets)
     admissions: () => protocol.roster?.admissions() ?? [],
     dissolutions: () => protocol.dissolutions,
     ringKey: () => protocol.status.ringKey,
-    joinKeyInForce: () => protocol.joinKeyInForce,
+    activeJoinKey: () => protocol.joinKeyInForce,
     isMember: (nodeId) => protocol.roster?.isAdmitted(nodeId) ?? false,
     admit: (nodeId, index) => feed({ kind: "admit", nodeId, index }),
     revoke: async (decision) => {
@@ -32,8 +32,8 @@ export function trustOf(protocol: NodeProtocol, { feed, changed }: TrustOutlets)
 /** Adapts the protocol for the leader's merge controller. */
 export function otherClustersOf(protocol: NodeProtocol, { feed }: Pick<TrustOutlets, "feed">): OtherClusters {
   return {
-    heard: () => protocol.otherClusters,
-    tell: (standing) => feed({ kind: "standing", standing }),
+    discovered: () => protocol.otherClusters,
+    announce: (standing) => feed({ kind: "standing", standing }),
     dissolve: (into) => feed({ kind: "dissolve", into }),
   };
 }

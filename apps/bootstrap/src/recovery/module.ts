@@ -2,14 +2,14 @@ import { nodeName } from "@cluster-os/identity";
 import type { KubernetesModule } from "../kubernetes/module.ts";
 import { namedMembers } from "../kubernetes/observe.ts";
 import type { Module, ModuleContext } from "../module.ts";
-import type { SnapshotKeeper } from "../snapshots/keeper.ts";
+import type { SnapshotManager } from "../snapshots/manager.ts";
 import { snapshotSources } from "./plan.ts";
 import { Recovery } from "./recovery.ts";
 
 /** Restores the control plane from this node after etcd has lost its quorum. */
 export function recoveryModule(
   context: ModuleContext,
-  { kubernetes, snapshots }: { readonly kubernetes: KubernetesModule; readonly snapshots: SnapshotKeeper },
+  { kubernetes, snapshots }: { readonly kubernetes: KubernetesModule; readonly snapshots: SnapshotManager },
 ): Module {
   const { protocol, view, distribution, timeoutScale, logger } = context;
   const self = nodeName(context.self);
@@ -26,7 +26,7 @@ export function recoveryModule(
       const [members, local, remote] = await Promise.all([
         namedMembers(distribution, view, signal),
         snapshots.store.list(),
-        snapshots.keptElsewhere(signal),
+        snapshots.listRemote(signal),
       ]);
       return {
         self,

@@ -1,7 +1,7 @@
 import type { EtcdMemberStatus } from "@cluster-os/kubernetes";
 import { compareText } from "@cluster-os/std";
-import type { KeptElsewhere } from "../snapshots/keeper.ts";
-import { timeOfName, type KeptSnapshot } from "../snapshots/plan.ts";
+import type { RemoteSnapshots } from "../snapshots/manager.ts";
+import { timeOfName, type StoredSnapshot } from "../snapshots/plan.ts";
 
 /** A source from which etcd can be restored. */
 export interface RecoverySource {
@@ -18,12 +18,12 @@ const MAX_LISTED = 5;
 
 /** Merges the local and remote snapshots, newest first and without duplicates. A local copy is preferred. */
 export function snapshotSources(
-  local: readonly KeptSnapshot[],
-  remote: readonly KeptElsewhere[],
+  local: readonly StoredSnapshot[],
+  remote: readonly RemoteSnapshots[],
 ): readonly RecoverySource[] {
   const known = new Set(local.map(({ name }) => name));
   const names = new Set(remote.flatMap((one) => one.names).filter((name) => !known.has(name)));
-  const fetched = [...names].flatMap((name): readonly (RecoverySource & KeptSnapshot)[] => {
+  const fetched = [...names].flatMap((name): readonly (RecoverySource & StoredSnapshot)[] => {
     const takenAt = timeOfName(name);
     const holders = remote.filter((one) => one.names.includes(name)).map(({ holder }) => holder);
     return takenAt === undefined ? [] : [{ name, takenAt, holders: holders.toSorted(compareText) }];

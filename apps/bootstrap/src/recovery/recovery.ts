@@ -1,4 +1,4 @@
-import type { RecoverAnswer, RecoverRequest } from "@cluster-os/api";
+import type { RecoverResponse, RecoverRequest } from "@cluster-os/api";
 import type { RestoreSource } from "@cluster-os/kubernetes";
 import { describeError, type Logger } from "@cluster-os/std";
 import { PeerApiError } from "../peer-api/protocol.ts";
@@ -23,7 +23,7 @@ export class Recovery {
   }
 
   /** Without `confirmed`, this is a dry run that returns the plan. */
-  async recover({ confirmed = false, source }: RecoverRequest): Promise<RecoverAnswer> {
+  async recover({ confirmed = false, source }: RecoverRequest): Promise<RecoverResponse> {
     const { observe, sourceOf, restore, logger } = this.#options;
     const observed = await observe(source);
     const plan = planRecovery(observed);

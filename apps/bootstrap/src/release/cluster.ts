@@ -10,7 +10,7 @@ import type { Distribution } from "@cluster-os/kubernetes";
 import { describeError, type Clock, type Logger } from "@cluster-os/std";
 import { execa } from "execa";
 import { namedMembers, unreadyServers } from "../kubernetes/observe.ts";
-import { unwellControlPlane } from "../kubernetes/renewal.ts";
+import { controlPlaneProblem } from "../kubernetes/renewal.ts";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
@@ -50,7 +50,7 @@ export function rolloutCluster(
         view,
         AbortSignal.timeout(RESPONSE_TIMEOUT_MS * patience),
       );
-      return unwellControlPlane(members, unreadyServers(view, self));
+      return controlPlaneProblem(members, unreadyServers(view, self));
     },
     pause: () => controlPlane().autopilot?.pause,
     order: (node, order) =>

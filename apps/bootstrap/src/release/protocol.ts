@@ -36,7 +36,7 @@ export const NodeProgress = z.discriminatedUnion("state", [
 ]);
 export type NodeProgress = z.infer<typeof NodeProgress>;
 
-const Turn = z.looseObject({
+const CurrentNode = z.looseObject({
   node: z.string(),
   needsReboot: z.boolean(),
   /** The conditions that must be true again after the installation. Absent until the installation may start. */
@@ -44,7 +44,7 @@ const Turn = z.looseObject({
   /** The last reason why the node was not healthy. */
   problem: z.string().optional(),
 });
-export type Turn = z.infer<typeof Turn>;
+export type CurrentNode = z.infer<typeof CurrentNode>;
 
 /** Everything that the next leader needs to continue. */
 export const RolloutState = z.looseObject({
@@ -54,7 +54,7 @@ export const RolloutState = z.looseObject({
   from: z.string(),
   acceptStall: z.boolean(),
   upgraded: z.array(z.string()),
-  turn: Turn.optional(),
+  turn: CurrentNode.optional(),
   /** Set once the rollout has been done. It then only serves nodes that return or join. */
   wasDone: z.boolean().optional(),
   state: ReleaseReport.shape.state,

@@ -1,4 +1,4 @@
-import type { StorageVerdict } from "@cluster-os/api";
+import type { StorageDecision } from "@cluster-os/api";
 import type { Clock } from "@cluster-os/std";
 import {
   conditionsToKeep,
@@ -9,7 +9,7 @@ import {
   unhealthyNode,
   type ReleaseNode,
 } from "./plan.ts";
-import type { NodeProgress, ReleaseOrder, RolloutState, Turn } from "./protocol.ts";
+import type { NodeProgress, ReleaseOrder, RolloutState, CurrentNode } from "./protocol.ts";
 
 /** How many nodes fetch the bundle at the same time. */
 const MAX_CONCURRENT_FETCHES = 4;
@@ -22,7 +22,7 @@ export interface RolloutCluster {
   pause(): string | undefined;
   /** Undefined if the node does not respond. */
   order(node: ReleaseNode, order: ReleaseOrder): Promise<NodeProgress | undefined>;
-  storage(): Promise<(node: string) => StorageVerdict>;
+  storage(): Promise<(node: string) => StorageDecision>;
   cordon(node: string): Promise<void>;
   /** Leaves an administrator's cordon in place. */
   uncordon(node: string): Promise<void>;
@@ -139,7 +139,7 @@ export class ReleaseRollout {
   /** A drain can take days, so the gate is checked throughout. */
   async #clearForInstall(
     rollout: RolloutState,
-    turn: Turn,
+    turn: CurrentNode,
     node: ReleaseNode,
     nodes: readonly ReleaseNode[],
   ): Promise<Change> {
@@ -172,7 +172,7 @@ export class ReleaseRollout {
     return verdict === "yes" ? undefined : waiting(`${name} cannot reboot yet: ${reason}`);
   }
 
-  async #install(rollout: RolloutState, turn: Turn, node: ReleaseNode): Promise<Change> {
+  async #install(rollout: RolloutState, turn: CurrentNode, node: ReleaseNode): Promise<Change> {
     const { name } = node;
     if (node.role === "server") await this.#options.cluster.lock(node);
     const response = await this.#order(rollout, node, "install");
@@ -193,7 +193,7 @@ export class ReleaseRollout {
 
   async #evaluateTrial(
     rollout: RolloutState,
-    turn: Turn,
+    turn: CurrentNode,
     node: ReleaseNode,
     startedAt: number,
   ): Promise<Change> {
@@ -213,7 +213,7 @@ export class ReleaseRollout {
   }
 
   /** After a stop or a cancellation. A node whose rollback may still reboot it stays cordoned. */
-  async #cleanUp(rollout: RolloutState, turn: Turn, node: ReleaseNode | undefined): Promise<Change> {
+  async #cleanUp(rollout: RolloutState, turn: CurrentNode, node: ReleaseNode | undefined): Promise<Change> {
     if (node && turn.needsReboot && turn.conditions) {
       const response = await this.#order(rollout, node, "prepare");
       if (!response || response.state === "trial" || response.state === "working") return {};
@@ -221,7 +221,7 @@ export class ReleaseRollout {
     return this.#releaseNode(turn, node);
   }
 
-  async #releaseNode(turn: Turn, node: ReleaseNode | undefined): Promise<Change> {
+  async #releaseNode(turn: CurrentNode, node: ReleaseNode | undefined): Promise<Change> {
     const { cluster } = this.#options;
     if (turn.needsReboot) await cluster.uncordon(turn.node);
     if (node?.role === "server") await cluster.unlock(node);

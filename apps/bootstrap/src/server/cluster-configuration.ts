@@ -11,8 +11,8 @@ import type { Logger } from "@cluster-os/std";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import type { AutopilotView } from "./autopilot/autopilot.ts";
 import { CLUSTER_CONFIGURATIONS, createOnce, FIELD_MANAGER } from "./kube.ts";
-import { describeMerger } from "./merge/events.ts";
-import type { MergerVerdict } from "./merge/merger.ts";
+import { describeMergeStatus } from "./merge/events.ts";
+import type { MergeStatus } from "./merge/controller.ts";
 
 export interface ConfigurationObjectOptions {
   readonly kube: KubeClient;
@@ -49,10 +49,10 @@ export class ConfigurationObject {
   }
 
   /** Updates the status, or creates a missing object from this server's initial settings. The leader calls it after a read. */
-  async keep(
+  async reconcile(
     autopilot: AutopilotView | undefined,
     wallTime: number,
-    clusters?: MergerVerdict,
+    clusters?: MergeStatus,
   ): Promise<void> {
     const { kube, settings, logger } = this.#options;
     const live = this.#live;
@@ -63,7 +63,7 @@ export class ConfigurationObject {
     }
     const conditions = {
       Ready: specCondition(settings.problem),
-      ...(autopilot && { ServersSettled: judgeServers(autopilot) }),
+      ...(autopilot && { ServersSettled: serversSettledCondition(autopilot) }),
       ...(clusters && { OnlyCluster: onlyClusterCondition(clusters) }),
     };
     await this.#write(live, conditions, wallTime);
@@ -111,13 +111,16 @@ function specCondition(problem: string | undefined): ConditionState {
     : { status: "False", reason: "Unreadable", message: `${problem}; the last known settings stay in use` };
 }
 
-function onlyClusterCondition(state: MergerVerdict): ConditionState {
-  const { reason, message } = describeMerger(state);
+function onlyClusterCondition(state: MergeStatus): ConditionState {
+  const { reason, message } = describeMergeStatus(state);
   return { status: state.kind === "alone" ? "True" : "False", reason, message };
 }
 
 /** Computes the ServersSettled condition from autopilot's plan. */
-export function judgeServers({ plan, pause }: Pick<AutopilotView, "plan" | "pause">): ConditionState {
+export function serversSettledCondition({
+  plan,
+  pause,
+}: Pick<AutopilotView, "plan" | "pause">): ConditionState {
   const message = plan.reason;
   if (plan.isSettled === true) return { status: "True", reason: "Settled", message };
   if (pause !== undefined) return { status: "False", reason: "Paused", message };

@@ -3,7 +3,7 @@ import { MANAGED_BY } from "@cluster-os/api";
 import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/kube";
 import { upstreamNameservers, withNodeDns, type NetworkPlan, type NodeDns } from "@cluster-os/kubernetes";
 import type { Logger } from "@cluster-os/std";
-import { Duty } from "./duty.ts";
+import { GatedTask } from "./gated-task.ts";
 import { createOnce, FIELD_MANAGER } from "./kube.ts";
 import { COREDNS, NAME_SERVERS, type ServerWatches } from "./watches.ts";
 
@@ -35,7 +35,7 @@ export interface ClusterDnsOptions {
  */
 export class ClusterDns {
   readonly #options: ClusterDnsOptions;
-  readonly #configuring = new Duty();
+  readonly #configuring = new GatedTask();
   #checkedAt = -Infinity;
   /** Digest of a Corefile that was written, until the pods have been annotated with it. */
   #unannounced: string | undefined;

@@ -6,7 +6,7 @@ import {
   clusterNodeObject,
   nodeIndexObject,
   nodeLeaseObject,
-  RESTING_LABEL,
+  QUARANTINED_LABEL,
   setCondition,
   ZONE_LABEL,
   type ClusterNodeObject,
@@ -17,16 +17,22 @@ import { podNetwork, type AddressPlan } from "@cluster-os/mesh";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { RosterEntry } from "../view.ts";
 import type { Logger } from "@cluster-os/std";
-import { readPending } from "./admission/applicants.ts";
+import { readPending } from "./admission/pending-nodes.ts";
 import { applyObject, CLUSTER_NODES, createOnce, FIELD_MANAGER } from "./kube.ts";
 import type { NodeEvents } from "./node-events.ts";
-import { OWN_CONDITIONS, planExposure, planIdentity, planMember, type Verdict } from "./verdicts.ts";
+import {
+  OWN_CONDITIONS,
+  planExposure,
+  planIdentity,
+  planMember,
+  type ConditionState,
+} from "./node-conditions.ts";
 import type { ServerWatches } from "./watches.ts";
 
 export interface ClusterObjectsOptions {
   readonly kube: KubeClient;
   readonly watches: Pick<ServerWatches, "nodes" | "clusterNodes">;
-  readonly events: Pick<NodeEvents, "tell">;
+  readonly events: Pick<NodeEvents, "emit">;
   readonly addressPlan: AddressPlan;
   /** Every admitted node. */
   readonly roster: () => readonly RosterEntry[];
@@ -81,7 +87,7 @@ export class ClusterObjects {
       await createOnce(kube, nodeLeaseObject(name));
       // Applied, not only created: the nodes of an upgraded cluster need this version's rules.
       for (const object of agentAccessObjects(name)) await applyObject(kube, object);
-      if (isNew) await events.tell(name, { kind: "admitted", index: entry.index });
+      if (isNew) await events.emit(name, { kind: "admitted", index: entry.index });
       logger.info("created the node's Kubernetes objects", { node: name, index: entry.index });
     }
     this.#created.add(entry.nodeId);
@@ -94,7 +100,7 @@ export class ClusterObjects {
     const index = nodeIndexObject(entry.index, entry.nodeId);
     if (await createOnce(kube, index)) return false;
     const found = await kube.find(RESOURCES.configMap, index.metadata);
-    return found?.metadata.labels?.[RESTING_LABEL] !== undefined;
+    return found?.metadata.labels?.[QUARANTINED_LABEL] !== undefined;
   }
 
   /** Assigns a pod network to each new Kubernetes Node, and deletes the Nodes of members that have left. */
@@ -109,7 +115,7 @@ export class ClusterObjects {
         if (!(await kube.find(RESOURCES.node, { name }))) continue;
         logger.info("node has left; its pods are rescheduled", { node: name });
         await removeMember(name);
-        await events.tell(name, { kind: "left" });
+        await events.emit(name, { kind: "left" });
       } else if (entry && node.spec?.podCIDR === undefined) {
         await this.#assignPodNetwork(name, entry.index);
       }
@@ -132,7 +138,7 @@ export class ClusterObjects {
       const { name } = node.metadata;
       const entry = entries.get(name);
       const exposure = entry && isServer(entry.nodeId) ? planExposure(exposedBy()) : undefined;
-      const states: Record<string, Verdict> = {
+      const states: Record<string, ConditionState> = {
         Member: planMember(entry, readPending(node) !== undefined),
         IdentityVerified: planIdentity(entry?.nodeId, node.status?.nodeID),
         ...(exposure && { RootKeysExposed: exposure }),
@@ -171,7 +177,7 @@ export class ClusterObjects {
   /** Writes bootstrap's conditions if they changed. One apply contains all of them, because an apply drops what it omits. */
   async #writeConditions(
     node: ClusterNodeObject,
-    states: Readonly<Record<string, Verdict>>,
+    states: Readonly<Record<string, ConditionState>>,
     wallTime: number,
   ): Promise<void> {
     const before = node.status?.conditions ?? [];

@@ -13,29 +13,29 @@ import { JoinSlot } from "../kubernetes/join-slot.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
 import type { View } from "../view.ts";
 import { takeIndex } from "./admission/admissions.ts";
-import { readPending } from "./admission/applicants.ts";
-import { Applications } from "./admission/applications.ts";
+import { readPending } from "./admission/pending-nodes.ts";
+import { JoinRequests } from "./admission/join-requests.ts";
 import {
   Autopilot,
   type AutopilotOptions,
   type AutopilotView,
   type RolesStore,
 } from "./autopilot/autopilot.ts";
-import { eventsOf, type AutopilotAct } from "./autopilot/events.ts";
+import { eventsOf, type AutopilotChange } from "./autopilot/events.ts";
 import { ConfigurationObject } from "./cluster-configuration.ts";
 import { ClusterDns } from "./cluster-dns.ts";
 import { ClusterObjects } from "./cluster-objects.ts";
-import { Desk, type Trust } from "./admission/desk.ts";
-import { Duty, memoized, RARE_RESYNC_MS } from "./duty.ts";
+import { AdmissionService, type Trust } from "./admission/admission-service.ts";
+import { GatedTask, memoized, RARE_RESYNC_MS } from "./gated-task.ts";
 import { install, readInstalled, readManifests } from "./installation.ts";
 import { isInstallationDue } from "./installation-plan.ts";
 import { openKube } from "./kube.ts";
 import { HeldLease } from "./leadership.ts";
-import type { Merger, OtherClusters } from "./merge/merger.ts";
+import type { MergeController, OtherClusters } from "./merge/controller.ts";
 import { NodeEvents } from "./node-events.ts";
-import { deleteLostServers } from "./lost-servers.ts";
+import { deleteFailedServers } from "./failed-servers.ts";
 import { NodeRestoration } from "./node-restoration.ts";
-import { openMerger } from "./merge/open.ts";
+import { createMergeController } from "./merge/create.ts";
 import { AutopilotPace } from "./autopilot/pace.ts";
 import { RolesObject } from "./autopilot/roles-object.ts";
 import { UserSeeder } from "./user-seeder.ts";
@@ -66,7 +66,7 @@ export interface ControlPlaneOptions {
   /** The timeout scale. */
   readonly patience: number;
   /** Autopilot's inputs, and the function that publishes its decisions. */
-  readonly autopilot: Omit<AutopilotOptions, "bury" | "tell" | "record" | "clock" | "logger">;
+  readonly autopilot: Omit<AutopilotOptions, "removeDeadMember" | "onChange" | "record" | "clock" | "logger">;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
@@ -82,7 +82,7 @@ export class ControlPlane {
   readonly #options: ControlPlaneOptions;
   /** This server's watch caches. The leader's watches run only while it is the leader. */
   readonly watches: ServerWatches;
-  readonly #joinRequests = new Applications();
+  readonly #joinRequests = new JoinRequests();
   #kube: KubeClient | undefined;
   #kubeOpenedAt = 0;
   /** The restore generation in which the client was opened. Data read in one generation is invalid in another. */
@@ -93,20 +93,20 @@ export class ControlPlane {
   #restoration: NodeRestoration | undefined;
   #dns: ClusterDns | undefined;
   #dnsError: string | undefined;
-  #admission: Desk | undefined;
+  #admission: AdmissionService | undefined;
   #events: NodeEvents | undefined;
   #configuration: ConfigurationObject | undefined;
   #userSeeder: UserSeeder | undefined;
   #roles: RolesObject | undefined;
-  #merger: Merger | undefined;
+  #merger: MergeController | undefined;
   readonly #autopilot: Autopilot;
   readonly #pace = new AutopilotPace();
   readonly #autopilotNodes: AutopilotOptions["nodes"];
   readonly #tasks = {
-    configuration: new Duty(),
-    requests: new Duty(),
-    admission: new Duty(RARE_RESYNC_MS),
-    nodes: new Duty(),
+    configuration: new GatedTask(),
+    requests: new GatedTask(),
+    admission: new GatedTask(RARE_RESYNC_MS),
+    nodes: new GatedTask(),
   };
   /** The ClusterNodes that wait for approval or are to be revoked, and a value that changes with them. */
   #requests: { readonly nodes: readonly ClusterNodeObject[]; readonly revision: string } | undefined;
@@ -132,8 +132,8 @@ export class ControlPlane {
     this.#autopilot = new Autopilot({
       ...options.autopilot,
       nodes: this.#autopilotNodes,
-      bury: (member, signal) => distribution.bury(member, signal),
-      tell: (change) => this.#onAutopilotChange(change),
+      removeDeadMember: (member, signal) => distribution.bury(member, signal),
+      onChange: (change) => this.#onAutopilotChange(change),
       record: (event, at) => this.record(event, { at, by: "autopilot" }),
       clock,
       logger,
@@ -151,10 +151,10 @@ export class ControlPlane {
   }
 
   /** Returns autopilot's plan for the case that this node retires as a server; undefined while that is unknown. */
-  considerRetirement(mayReduce: boolean): AutopilotPlan | undefined {
+  planRetirement(mayReduce: boolean): AutopilotPlan | undefined {
     const { isReady, self } = this.#options;
     this.#pace.wake(this.#options.clock.now());
-    return isReady() ? this.#autopilot.considerRetirement(self, mayReduce) : undefined;
+    return isReady() ? this.#autopilot.planRetirement(self, mayReduce) : undefined;
   }
 
   /** The API client; undefined unless this node is a ready server. */
@@ -168,15 +168,15 @@ export class ControlPlane {
   }
 
   /** Queues a node's join request for the next reconcile pass. */
-  apply(nodeId: NodeId, hasJoinKey: boolean): void {
+  requestJoin(nodeId: NodeId, hasJoinKey: boolean): void {
     this.#joinRequests.add(nodeId, hasJoinKey);
   }
 
   /** The admission service, for administrators' requests. Throws like {@link requireKube}. */
-  get desk(): Desk {
+  get admission(): AdmissionService {
     this.requireKube();
     // Created together with the API client.
-    return this.#admission as Desk;
+    return this.#admission as AdmissionService;
   }
 
   /** Returns the API client. Throws a PeerApiError if this node is not a server (409) or its API is not ready (503). */
@@ -197,7 +197,7 @@ export class ControlPlane {
   /** Appends to the audit log an action that this server performs or authorizes. Does nothing unless it is a ready server. */
   async record(event: AuditEvent, { by, at = this.#options.clock.wallTime() }: { by: string; at?: number }) {
     const server = nodeName(this.#options.self);
-    if (this.kube) await this.#admission?.note([{ event, at, by: `${by}, on ${server}` }]);
+    if (this.kube) await this.#admission?.appendAudit([{ event, at, by: `${by}, on ${server}` }]);
   }
 
   /** Runs one reconcile pass. The watches run until `signal` is aborted, or a pass finds that this node is not a ready server. */
@@ -231,9 +231,9 @@ export class ControlPlane {
     await this.#joinRequests.decide({
       isOpen: settings.isOpen,
       admit: async (nodeId) => trust.admit(nodeId, await takeIndex(kube, nodeId, MAX_INDEX, view.roster())),
-      ask: (nodeId) => this.#admission?.applicants.wait(nodeId),
+      requestApproval: (nodeId) => this.#admission?.pendingNodes.enqueue(nodeId),
     });
-    await this.#admission?.applicants.ask(this.#options.clock.wallTime());
+    await this.#admission?.pendingNodes.publish(this.#options.clock.wallTime());
     await this.#lead(kube, signal);
     await this.#reconcileDns();
   }
@@ -298,7 +298,7 @@ export class ControlPlane {
       });
     await this.#reconcileNodes(signal);
     await this.#merger?.round();
-    await this.#configuration?.keep(this.#autopilot.view, clock.wallTime(), this.#merger?.verdict);
+    await this.#configuration?.reconcile(this.#autopilot.view, clock.wallTime(), this.#merger?.status);
     await this.#userSeeder?.round();
   }
 
@@ -321,7 +321,7 @@ export class ControlPlane {
       joinKeys.revision,
       view.rosterRevision,
       trust.dissolutions().length,
-      trust.joinKeyInForce()?.sequence,
+      trust.activeJoinKey()?.sequence,
       trust.authoritySeed() !== undefined,
       JSON.stringify(trust.ringKey()),
     ];
@@ -352,7 +352,7 @@ export class ControlPlane {
 
   #deleteFailedServers(nodes: readonly Node[], signal: AbortSignal): Promise<boolean> {
     const { view, autopilot, distribution, patience, logger } = this.#options;
-    return deleteLostServers(nodes, {
+    return deleteFailedServers(nodes, {
       openAsAdmin: () => openKube(distribution.adminKubeconfig(), patience),
       failedWorkers: () =>
         this.#autopilotNodes()
@@ -412,10 +412,10 @@ export class ControlPlane {
     return last && this.#pace.isIdle(last, last.at) ? RARE_RESYNC_MS : undefined;
   }
 
-  async #onAutopilotChange(change: AutopilotAct): Promise<void> {
+  async #onAutopilotChange(change: AutopilotChange): Promise<void> {
     // Release the lock of a withdrawn candidate, so that it does not block other promotions.
     if (change.action.kind === "withdraw") await this.#slot?.release(change.action.nodeId);
-    for (const event of eventsOf(change)) await this.#events?.tell(event.node, event.act);
+    for (const event of eventsOf(change)) await this.#events?.emit(event.node, event.act);
   }
 
   /** Installs the package's manifests if they are due. After a package upgrade, the first upgraded leader does this. */
@@ -490,7 +490,7 @@ export class ControlPlane {
       servers: () => view.servers.filter((id) => view.find(id)?.member.status !== "failed").map(nodeName),
       nodes: () => view.nodeAddresses(),
     });
-    this.#admission = new Desk({
+    this.#admission = new AdmissionService({
       kube,
       trust: this.#options.trust,
       view,
@@ -503,7 +503,7 @@ export class ControlPlane {
       rng,
       logger,
     });
-    this.#merger = openMerger({
+    this.#merger = createMergeController({
       ...this.#options,
       kube,
       events,

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { baseObjects, MANAGED_BY, NAMESPACE, withOperatorReplicas } from "@cluster-os/api";
 import { RESOURCES, type ConfigMap, type KubeClient, type KubeObject } from "@cluster-os/kube";
-import { patientPods } from "@cluster-os/kubernetes";
+import { scalePodTimeouts } from "@cluster-os/kubernetes";
 import { readPackageVersion } from "@cluster-os/std/drivers";
 import type { Installation } from "./installation-plan.ts";
 import { applyObject } from "./kube.ts";
@@ -37,7 +37,8 @@ export async function install(kube: KubeClient, manifests: Manifests, patience =
   // The chart allows five replicas at most.
   const nodes = await kube.list(RESOURCES.node, { limit: 5 });
   const objects = withOperatorReplicas(manifests.objects, nodes.items.length);
-  for (const object of [...baseObjects(), ...patientPods(objects, patience)]) await applyObject(kube, object);
+  for (const object of [...baseObjects(), ...scalePodTimeouts(objects, patience)])
+    await applyObject(kube, object);
   const record: ConfigMap = {
     apiVersion: "v1",
     kind: "ConfigMap",

@@ -1,5 +1,5 @@
 import { isSeen, microTime, RESOURCES, when, type KubeClient, type Lease } from "@cluster-os/kube";
-import { isSilent, sight, type Sighting } from "@cluster-os/reconcile";
+import { isUnchangedFor, observeValue, type ObservedValue } from "@cluster-os/reconcile";
 import type { Instant } from "@cluster-os/std";
 
 export interface HeldLeaseOptions {
@@ -19,7 +19,7 @@ const TRUSTED_SHARE = 3 / 8;
  */
 export class HeldLease {
   readonly #options: HeldLeaseOptions;
-  #observed: Sighting | undefined;
+  #observed: ObservedValue | undefined;
   /** The newest resource version that a read has returned. */
   #readVersion: string | undefined;
   /** The Lease as this holder last wrote it. */
@@ -35,7 +35,7 @@ export class HeldLease {
     // A late event must not restart the expiry.
     if (isSeen(lease?.metadata.resourceVersion, this.#readVersion)) return;
     const { holderIdentity: holder, renewTime } = lease?.spec ?? {};
-    this.#observed = sight(this.#observed, renewTime, now);
+    this.#observed = observeValue(this.#observed, renewTime, now);
     this.#watched = holder ? { holder, at: this.#observed.changedAt } : undefined;
   }
 
@@ -57,9 +57,10 @@ export class HeldLease {
     const found = await this.#read();
     if (!found) return this.#create({ ...held, acquireTime: renewTime });
     const current = found.spec ?? {};
-    this.#observed = sight(this.#observed, current.renewTime, now);
+    this.#observed = observeValue(this.#observed, current.renewTime, now);
     const isFree =
-      !current.holderIdentity || isSilent(this.#observed, (current.leaseDurationSeconds ?? 0) * 1000, now);
+      !current.holderIdentity ||
+      isUnchangedFor(this.#observed, (current.leaseDurationSeconds ?? 0) * 1000, now);
     const isMine = current.holderIdentity === holder;
     if (!isMine && !isFree) return false;
     const taken = { acquireTime: renewTime, leaseTransitions: (current.leaseTransitions ?? 0) + 1 };

@@ -1,7 +1,7 @@
 import { EventRecorder, type KubeClient } from "@cluster-os/kube";
 import type { Clock, Logger, Rng } from "@cluster-os/std";
 import { CLUSTER_NODES } from "./kube.ts";
-import type { MergerWords } from "./merge/events.ts";
+import type { MergeDescription } from "./merge/events.ts";
 
 export interface NodeEventsOptions {
   readonly kube: KubeClient;
@@ -13,7 +13,7 @@ export interface NodeEventsOptions {
 }
 
 /** An action of the servers' bootstrap that concerns a node. */
-export type NodeAct =
+export type NodeEvent =
   | { readonly kind: "admitted"; readonly index: number }
   /** The node announced its departure, and its Kubernetes Node was deleted. */
   | { readonly kind: "left" }
@@ -21,7 +21,7 @@ export type NodeAct =
   /** The node's spec requests a revocation, which was rejected. */
   | { readonly kind: "not-revoked"; readonly reason: string }
   /** The merge status with other clusters, recorded on the leader's node. */
-  | { readonly kind: "merger"; readonly words: MergerWords }
+  | { readonly kind: "merger"; readonly words: MergeDescription }
   /** Autopilot changed the node's control-plane role. */
   | {
       readonly kind: "role";
@@ -42,13 +42,13 @@ export class NodeEvents {
   }
 
   /** Records an event. Does nothing if the node has no ClusterNode. */
-  async tell(name: string, event: NodeAct): Promise<void> {
+  async emit(name: string, event: NodeEvent): Promise<void> {
     const node = await this.#kube.find(CLUSTER_NODES, { name });
-    if (node) this.#recorder.record(node, describeAct(name, event));
+    if (node) this.#recorder.record(node, describeNodeEvent(name, event));
   }
 }
 
-export function describeAct(name: string, event: NodeAct) {
+export function describeNodeEvent(name: string, event: NodeEvent) {
   switch (event.kind) {
     case "admitted":
       return {

@@ -24,7 +24,7 @@ import {
 import { SERVING_SIGNER } from "../addons/serving-request.ts";
 import { CLUSTER_CONFIGURATIONS, CLUSTER_NODES } from "./kube.ts";
 import { CONTROL_PLANE_LABEL } from "./node-restoration.ts";
-import { OWN_CONDITIONS } from "./verdicts.ts";
+import { OWN_CONDITIONS } from "./node-conditions.ts";
 import { identityOf, Watched, WatchedObject, type WatchContext } from "./watched.ts";
 
 export const CONTROL_LEASE = { namespace: NAMESPACE, name: "bootstrap-control" };

@@ -2,10 +2,10 @@ import { stat } from "node:fs/promises";
 import { FilePiece, SnapshotList, SnapshotRead } from "@cluster-os/api";
 import { decodeCbor, encodeCbor, type NodeId } from "@cluster-os/identity";
 import { fetchFile, type FileFetch, type Holder } from "../files/fetching.ts";
-import { PIECE_BYTES, readPiece } from "../files/pieces.ts";
+import { CHUNK_BYTES, readChunk } from "../files/chunks.ts";
 import type { PeerApiClient } from "../peer-api/client.ts";
-import { openBody, PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
-import { requireName } from "./pieces.ts";
+import { parseBody, PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
+import { requireName } from "./assembler.ts";
 import { timeOfName } from "./plan.ts";
 import type { SnapshotStore } from "./store.ts";
 
@@ -38,7 +38,7 @@ export function snapshotSource({
       return encodeCbor({ names } satisfies SnapshotList);
     }),
     [READ_TOPIC]: forServers(async (_from, body) => {
-      const { name, offset } = openBody(READ_TOPIC, SnapshotRead, body);
+      const { name, offset } = parseBody(READ_TOPIC, SnapshotRead, body);
       requireName(name);
       const path = store.path(name);
       const { size } = await stat(path).catch(() => {
@@ -47,7 +47,7 @@ export function snapshotSource({
           `this node has no snapshot ${name}; ${LIST_TOPIC} lists the available ones`,
         );
       });
-      const bytes = new Uint8Array(await readPiece(path, offset, PIECE_BYTES));
+      const bytes = new Uint8Array(await readChunk(path, offset, CHUNK_BYTES));
       return encodeCbor({ size, bytes } satisfies FilePiece);
     }),
   };

@@ -1,12 +1,12 @@
 import type { Module, ModuleContext } from "../module.ts";
-import type { Trust } from "../server/admission/desk.ts";
+import type { Trust } from "../server/admission/admission-service.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
-import { SnapshotKeeper } from "./keeper.ts";
+import { SnapshotManager } from "./manager.ts";
 
 const SCHEDULE_MS = 60_000;
 
 export interface SnapshotsModule extends Module {
-  readonly snapshots: SnapshotKeeper;
+  readonly snapshots: SnapshotManager;
 }
 
 /** Takes etcd snapshots on the leader, and stores replicas of them on other nodes. */
@@ -14,9 +14,9 @@ export function snapshotsModule(
   context: ModuleContext,
   { controlPlane, trust }: { readonly controlPlane: ControlPlane; readonly trust: Trust },
 ): SnapshotsModule {
-  const snapshots = new SnapshotKeeper({
+  const snapshots = new SnapshotManager({
     ...context,
-    folder: context.settings.snapshotsFolder,
+    directory: context.settings.snapshotsDirectory,
     controlPlane: () => controlPlane,
     trust,
     logger: context.logger.child({ part: "snapshots" }),

@@ -1,5 +1,5 @@
 /** A stored etcd snapshot. Its name encodes when it was taken. */
-export interface KeptSnapshot {
+export interface StoredSnapshot {
   readonly name: string;
   /** Unix milliseconds. */
   readonly takenAt: number;
@@ -13,14 +13,14 @@ const DAY_MS = 86_400_000;
 
 /** Returns whether the next snapshot is due. Snapshots dated in the future come from a wrong clock, and are ignored. */
 export function isSnapshotDue(
-  stored: readonly KeptSnapshot[],
+  stored: readonly StoredSnapshot[],
   { now, intervalMs }: { readonly now: number; readonly intervalMs: number },
 ): boolean {
   return !stored.some(({ takenAt }) => takenAt <= now && now - takenAt < intervalMs);
 }
 
 /** Returns the snapshots to delete. The newest one is always retained, whatever the clock says. */
-export function superfluous(stored: readonly KeptSnapshot[], now: number): readonly KeptSnapshot[] {
+export function snapshotsToPrune(stored: readonly StoredSnapshot[], now: number): readonly StoredSnapshot[] {
   const sorted = stored.toSorted((left, right) => right.takenAt - left.takenAt);
   const days = new Set<number>();
   return sorted.filter(({ takenAt }, at) => {
@@ -40,13 +40,13 @@ export interface Holder {
 }
 
 /** The number of other nodes that get a replica of each snapshot. */
-export const COPIES = 2;
+export const SNAPSHOT_REPLICAS = 2;
 
 /** Chooses the nodes for the replicas: servers first, because only they can decrypt them, then by index for stable placement. */
 export function chooseHolders<H extends Holder>(others: readonly H[]): readonly H[] {
   return others
     .toSorted((left, right) => Number(right.isServer) - Number(left.isServer) || left.index - right.index)
-    .slice(0, COPIES);
+    .slice(0, SNAPSHOT_REPLICAS);
 }
 
 const NAME = /^([0-9]{4})([0-9]{2})([0-9]{2})T([0-9]{2})([0-9]{2})([0-9]{2})Z$/;

@@ -1,8 +1,8 @@
 import { chmod, mkdir, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger, Rng } from "@cluster-os/std";
-import { superfluous, timeOfName, snapshotName, type KeptSnapshot } from "./plan.ts";
-import { openFile, sealFile } from "./sealed-file.ts";
+import { snapshotsToPrune, timeOfName, snapshotName, type StoredSnapshot } from "./plan.ts";
+import { decryptFile, encryptFile } from "./encrypted-file.ts";
 
 /** The encrypted snapshots on this node, in a directory that only root can read. */
 export class SnapshotStore {
@@ -21,7 +21,7 @@ export class SnapshotStore {
   }
 
   /** Newest first. */
-  async list(): Promise<readonly KeptSnapshot[]> {
+  async list(): Promise<readonly StoredSnapshot[]> {
     const names = await readdir(this.#directory).catch(() => []);
     return names
       .flatMap((file) => {
@@ -39,7 +39,7 @@ export class SnapshotStore {
     const plaintext = join(this.#directory, "clear");
     try {
       await save(plaintext);
-      await sealFile(plaintext, this.path(name), key, this.#rng);
+      await encryptFile(plaintext, this.path(name), key, this.#rng);
       const { size } = await stat(this.path(name));
       this.#logger.info("snapshot taken", { name, bytes: size });
     } finally {
@@ -54,13 +54,13 @@ export class SnapshotStore {
    */
   async open(name: string, key: Uint8Array): Promise<string> {
     const path = join(this.#directory, "opened");
-    await openFile(this.path(name), path, key);
+    await decryptFile(this.path(name), path, key);
     return path;
   }
 
   /** Deletes the snapshots that the retention policy does not keep. */
   async prune(now: number): Promise<void> {
-    for (const { name } of superfluous(await this.list(), now)) {
+    for (const { name } of snapshotsToPrune(await this.list(), now)) {
       await rm(this.path(name), { force: true });
       this.#logger.info("deleted an old snapshot", { name });
     }

@@ -18,7 +18,7 @@ export function clockHandler(clock: Clock): PeerHandler {
 }
 
 /** Measures how far this clock is ahead of another node's, in milliseconds. */
-export async function askClock(
+export async function measureClockOffset(
   peers: Pick<PeerApiClient, "ask">,
   clock: Clock,
   to: { readonly nodeId: NodeId; readonly meshAddress: string },

@@ -12,7 +12,7 @@ export interface OtherServer {
 export interface ClockWatchOptions {
   readonly servers: () => readonly OtherServer[];
   /** Measures how far this clock is ahead of that server's, in milliseconds. Throws if it does not respond. */
-  readonly ask: (server: OtherServer, signal: AbortSignal) => Promise<number>;
+  readonly measureOffset: (server: OtherServer, signal: AbortSignal) => Promise<number>;
   readonly now: () => Instant;
 }
 
@@ -59,13 +59,13 @@ export class ClockWatch {
   }
 
   /** Measures the offsets from all live servers. Returns how many of them did not respond. */
-  async look(signal: AbortSignal): Promise<number> {
+  async measure(signal: AbortSignal): Promise<number> {
     const servers = this.#options.servers();
     const results = await Promise.all(
       servers.map(async (server) => {
         try {
           const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)]);
-          return [{ name: server.name, offsetMs: await this.#options.ask(server, limit) }];
+          return [{ name: server.name, offsetMs: await this.#options.measureOffset(server, limit) }];
         } catch {
           signal.throwIfAborted();
           return [];
@@ -78,19 +78,19 @@ export class ClockWatch {
 
   /** Whether this clock agrees with the servers that respond. Unlike {@link mayStart}, it does not mark anything as postponed. */
   async agrees(signal: AbortSignal): Promise<boolean> {
-    await this.look(signal);
+    await this.measure(signal);
     return this.#isClose;
   }
 
   /** Sets what {@link mayStart} runs first when this node is about to bootstrap a cluster. */
-  onFounding(run: (signal: AbortSignal) => Promise<void>): void {
+  onBootstrap(run: (signal: AbortSignal) => Promise<void>): void {
     this.#beforeBootstrap = run;
   }
 
   /** Whether this node may start an operation that issues certificates. While it may not, chrony is correcting the clock. */
-  async mayBegin(signal: AbortSignal, isBootstrapping: boolean = false): Promise<boolean> {
+  async mayStart(signal: AbortSignal, isBootstrapping: boolean = false): Promise<boolean> {
     if (isBootstrapping) await this.#beforeBootstrap?.(signal);
-    const unreachable = await this.look(signal);
+    const unreachable = await this.measure(signal);
     const now = this.#options.now();
     this.#waitingSince ??= now;
     this.#isIncomplete = unreachable > 0 && now - this.#waitingSince <= PATIENCE_MS;

@@ -1,11 +1,11 @@
 import { directoryChanged, systemUnits } from "@cluster-os/host";
 import { anyOf, distinct } from "@cluster-os/reconcile";
 import { agreement } from "@cluster-os/time";
-import { livingServers } from "../kubernetes/observe.ts";
+import { liveServers } from "../kubernetes/observe.ts";
 import type { MeshModule } from "../mesh/module.ts";
 import { scaledPeriod, type Module, type ModuleContext } from "../module.ts";
 import { delayed } from "../triggers.ts";
-import { askClock, CLOCK_TOPIC, clockHandler } from "./clock-topic.ts";
+import { measureClockOffset, CLOCK_TOPIC, clockHandler } from "./clock-topic.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { TimeController } from "./time-controller.ts";
 
@@ -24,8 +24,8 @@ export function timeModule(context: ModuleContext, { mesh }: { readonly mesh: Me
   const { self, view, viewChanged, description, peers, chrony, config, timeoutScale, clock, logger } =
     context;
   const clocks = new ClockWatch({
-    servers: () => livingServers(view, self),
-    ask: (server, signal) => askClock(peers, clock, server, signal),
+    servers: () => liveServers(view, self),
+    measureOffset: (server, signal) => measureClockOffset(peers, clock, server, signal),
     now: () => clock.now(),
   });
   const offsetsMs = () => clocks.offsets.map(({ offsetMs }) => offsetMs);
@@ -33,11 +33,11 @@ export function timeModule(context: ModuleContext, { mesh }: { readonly mesh: Me
     chrony,
     self,
     view,
-    given: config.timeSources,
+    configuredSources: config.timeSources,
     clocks: { offsetsMs, now: () => clock.now() },
     logger: logger.child({ part: "time" }),
   });
-  clocks.onFounding((signal) => controller.beforeFounding(signal));
+  clocks.onBootstrap((signal) => controller.beforeBootstrap(signal));
   const hostChanged = anyOf(
     systemUnits.changed("chrony.service"),
     ...["/etc/chrony", "/etc/chrony/sources.d", "/run/systemd/netif/leases"].map((path) =>
@@ -46,7 +46,7 @@ export function timeModule(context: ModuleContext, { mesh }: { readonly mesh: Me
   );
   const membership = () => [
     [view.isLoaded, view.selfAddress, view.epoch.isEstablished],
-    [view.isServer(self), view.otherServers(self), livingServers(view, self)],
+    [view.isServer(self), view.otherServers(self), liveServers(view, self)],
   ];
   return {
     clocks,
@@ -60,7 +60,7 @@ export function timeModule(context: ModuleContext, { mesh }: { readonly mesh: Me
           delayed(hostChanged, HOST_CHANGE_MS),
         ],
         round: async (signal) => {
-          const unreachable = await clocks.look(signal);
+          const unreachable = await clocks.measure(signal);
           await controller.round(signal);
           if (!description.isReady || controller.isCatchingUp) return STARTING_MS;
           if (unreachable > 0 || !agreement(offsetsMs()).isClose)

@@ -11,7 +11,7 @@ import {
   servesTime,
   type TimeAction,
   type TimeObserved,
-  type TimeWish,
+  type DesiredChronyConfig,
 } from "@cluster-os/time";
 import type { View } from "../view.ts";
 import { PoolGuard, type PoolAccess } from "./pool-guard.ts";
@@ -40,7 +40,7 @@ export interface TimeControllerOptions {
     readonly now: () => Instant;
   };
   /** The time sources from the config file, which replace those that DHCP offers. */
-  readonly given: readonly string[] | undefined;
+  readonly configuredSources: readonly string[] | undefined;
   readonly logger: Logger;
   /** Replaces the real timer. */
   readonly pause?: (ms: number, signal: AbortSignal) => Promise<void>;
@@ -83,9 +83,9 @@ export class TimeController {
    * Lets chrony correct a wrong clock before the cluster's first certificates are issued. Waits only if an outside source
    * responds and disagrees, and then for less than a minute.
    */
-  async beforeFounding(signal: AbortSignal): Promise<void> {
+  async beforeBootstrap(signal: AbortSignal): Promise<void> {
     if (this.#bootstrapPhase !== "no") return;
-    const { chrony, given: configuredSources, logger } = this.#options;
+    const { chrony, configuredSources, logger } = this.#options;
     const pause = this.#options.pause ?? ((ms: number) => sleep(ms, undefined, { signal }));
     const pool = await this.#pool();
     const sources = pool === undefined ? (configuredSources ?? (await chrony.offered())) : [pool];
@@ -127,7 +127,7 @@ export class TimeController {
 
   /** The public pool, if no other outside source is configured or offered. */
   async #pool(): Promise<string | undefined> {
-    const { chrony, given: configuredSources } = this.#options;
+    const { chrony, configuredSources } = this.#options;
     if (configuredSources !== undefined || (await chrony.offered()).length > 0) return undefined;
     return chrony.fallbackPool?.();
   }
@@ -150,8 +150,8 @@ export class TimeController {
     return this.#guard.check(pool, offsetsMs, clocks.now(), signal);
   }
 
-  async #desired(observed: TimeObserved): Promise<TimeWish | undefined> {
-    const { chrony, given: configuredSources, view, self } = this.#options;
+  async #desired(observed: TimeObserved): Promise<DesiredChronyConfig | undefined> {
+    const { chrony, configuredSources, view, self } = this.#options;
     const outside = configuredSources ?? (await chrony.offered());
     const { selfAddress: address, addressPlan } = view;
     const isMember = address !== undefined && addressPlan !== undefined;

@@ -9,23 +9,23 @@ import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import type { Clock, Logger } from "@cluster-os/std";
 import type { Holder } from "../files/fetching.ts";
 import { namedMembers, unreadyServers } from "../kubernetes/observe.ts";
-import { ownTurn } from "../kubernetes/own-turn.ts";
-import { unwellControlPlane } from "../kubernetes/renewal.ts";
-import type { LocalApiAnswers } from "../local-api/server.ts";
+import { ownSlot } from "../kubernetes/own-slot.ts";
+import { controlPlaneProblem } from "../kubernetes/renewal.ts";
+import type { LocalApiHandlers } from "../local-api/server.ts";
 import type { Module, ModuleContext } from "../module.ts";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
 import { releaseInstaller } from "../release/dpkg-installer.ts";
-import { ReleasePart } from "../release/release-part.ts";
+import { ReleaseManager } from "../release/manager.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
-import { Duty, RARE_RESYNC_MS } from "../server/duty.ts";
+import { GatedTask, RARE_RESYNC_MS } from "../server/gated-task.ts";
 import type { View } from "../view.ts";
-import { MachineUpgrade, UPGRADE_TOPIC } from "./machine-upgrade.ts";
+import { KubernetesNodeUpgrade, UPGRADE_TOPIC } from "./node-upgrade.ts";
 import { dpkg, type PackageManager } from "./package-manager.ts";
 import { PackageStore } from "./package-store.ts";
 import { Rollout, type ClusterNode } from "./rollout.ts";
-import { refuseVersion } from "./version.ts";
-import { WishObject } from "./wish-object.ts";
+import { upgradeVersionProblem } from "./version.ts";
+import { UpgradeObject } from "./upgrade-object.ts";
 
 /** How long another node has to respond. */
 const RESPONSE_TIMEOUT_MS = 10_000;
@@ -38,7 +38,7 @@ const LEADER_MS = 5_000;
 interface UpgradeOptions {
   readonly self: NodeId;
   /** Where the package of an upgrade is stored. */
-  readonly folder: string;
+  readonly directory: string;
   readonly view: View;
   readonly distribution: Distribution;
   readonly controlPlane: () => ControlPlane;
@@ -54,39 +54,39 @@ interface UpgradeOptions {
 export class UpgradeModule implements Module {
   readonly loops: readonly LoopSpec[];
   readonly peerHandlers: Readonly<Record<string, PeerHandler>>;
-  readonly routes: Partial<LocalApiAnswers>;
+  readonly routes: Partial<LocalApiHandlers>;
   /** This node's own Kubernetes upgrade. The Kubernetes loop advances it. */
-  readonly node: MachineUpgrade;
+  readonly node: KubernetesNodeUpgrade;
   readonly #options: UpgradeOptions;
-  readonly #release: ReleasePart;
+  readonly #release: ReleaseManager;
   readonly #packages: PackageStore;
   readonly #rollout: Rollout;
-  readonly #leading = new Duty(RARE_RESYNC_MS);
+  readonly #leading = new GatedTask(RARE_RESYNC_MS);
 
   constructor(context: ModuleContext, modules: { readonly controlPlane: ControlPlane }) {
     const options: UpgradeOptions = {
       ...context,
-      folder: context.settings.packagesFolder,
+      directory: context.settings.packagesDirectory,
       controlPlane: () => modules.controlPlane,
       manager: dpkg(context.distribution.package, context.timeoutScale),
       patience: context.timeoutScale,
       step: (name) => context.steps.reach(name),
       logger: context.logger.child({ part: "upgrade" }),
     };
-    const { self, folder: directory, view, controlPlane, peers, clock, logger } = options;
+    const { self, directory, view, controlPlane, peers, clock, logger } = options;
     this.#options = options;
-    this.#packages = new PackageStore({ folder: directory, peers, signal: () => this.#deadline() });
-    this.node = new MachineUpgrade({
+    this.#packages = new PackageStore({ directory, peers, signal: () => this.#deadline() });
+    this.node = new KubernetesNodeUpgrade({
       ...options,
       retryMs: RETRY_MS * options.patience,
       packages: this.#packages,
-      slot: ownTurn(() => controlPlane().slot, self),
+      slot: ownSlot(() => controlPlane().slot, self),
       holders: (names) => this.#holders(names),
       isServer: (nodeId) => view.isServer(nodeId),
     });
-    this.#release = new ReleasePart({
+    this.#release = new ReleaseManager({
       ...options,
-      folder: join(directory, "../releases"),
+      directory: join(directory, "../releases"),
       installer: releaseInstaller(options.patience),
       holders: (names) => this.#holders(names),
     });
@@ -94,8 +94,8 @@ export class UpgradeModule implements Module {
     this.#rollout = new Rollout({
       self,
       nodes: () => this.#nodes(this.#kube),
-      unwell: async (signal) =>
-        unwellControlPlane(
+      healthProblem: async (signal) =>
+        controlPlaneProblem(
           await namedMembers(options.distribution, view, signal),
           unreadyServers(view, self),
         ),
@@ -117,7 +117,7 @@ export class UpgradeModule implements Module {
       upgrade: () => this.#report(),
       upgradeKubernetes: (request) => this.#request(request),
       release: () => this.#release.report(),
-      upgradeRelease: (request) => this.#release.ask(request),
+      upgradeRelease: (request) => this.#release.request(request),
       cancelRelease: () => this.#release.cancel(),
     };
   }
@@ -132,7 +132,7 @@ export class UpgradeModule implements Module {
       // The cache only shows whether there is work. The rollout acts on what the API returns.
       const desired = await watches.kubernetesUpgrade.find(kube);
       if (!desired) return undefined;
-      await this.#rollout.round(new WishObject(kube), signal);
+      await this.#rollout.round(new UpgradeObject(kube), signal);
       const state = desired.data?.["state"];
       return state === "done" || state === "stopped" ? undefined : 0;
     });
@@ -141,7 +141,7 @@ export class UpgradeModule implements Module {
 
   /** Reports the progress of a Kubernetes upgrade. Throws a PeerApiError unless this node is a ready server. */
   async #report(): Promise<UpgradeReport> {
-    return this.#rollout.report(await new WishObject(this.#kube).read(), this.#deadline());
+    return this.#rollout.report(await new UpgradeObject(this.#kube).read(), this.#deadline());
   }
 
   /** Starts a Kubernetes upgrade, or only describes it. Throws a PeerApiError with the reason for a rejection. */
@@ -155,8 +155,8 @@ export class UpgradeModule implements Module {
     const from = nodeName(this.#options.self);
     const ask = new Date(this.#options.clock.wallTime()).toISOString();
     if (confirmed === true) {
-      const sha256 = await this.#packages.take(file);
-      await new WishObject(kube).ask({ version, sha256, from, ask }, this.#deadline());
+      const sha256 = await this.#packages.add(file);
+      await new UpgradeObject(kube).request({ version, sha256, from, ask }, this.#deadline());
       await this.#packages.keepOnly(sha256);
       return this.#report();
     }
@@ -166,11 +166,11 @@ export class UpgradeModule implements Module {
 
   /** An offline worker is upgraded when it returns, whatever its version: kubelets may be three minor versions behind. */
   async #reasonToReject(version: string, kube: KubeClient): Promise<string | undefined> {
-    const current = await new WishObject(kube).read();
+    const current = await new UpgradeObject(kube).read();
     if (current?.part !== undefined && compareVersions(current.version, version) > 0)
       return `an upgrade to ${current.version} has started, and Kubernetes cannot be downgraded to ${version}`;
     const nodes = await this.#nodes(kube);
-    return refuseVersion(
+    return upgradeVersionProblem(
       version,
       nodes.filter(({ role, isAlive }) => role === "server" || isAlive),
     );

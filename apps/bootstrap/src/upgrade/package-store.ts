@@ -3,14 +3,14 @@ import { join } from "node:path";
 import { FilePiece, PackageRead } from "@cluster-os/api";
 import { decodeCbor, encodeCbor } from "@cluster-os/identity";
 import { fetchFile, type Holder } from "../files/fetching.ts";
-import { hashOfFile, PIECE_BYTES, readPiece } from "../files/pieces.ts";
+import { hashOfFile, CHUNK_BYTES, readChunk } from "../files/chunks.ts";
 import type { PeerApiClient } from "../peer-api/client.ts";
-import { openBody, PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
+import { parseBody, PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
 
-const PACKAGES = { topic: "package-read", extension: "deb", pieceBytes: PIECE_BYTES };
+const PACKAGES = { topic: "package-read", extension: "deb", pieceBytes: CHUNK_BYTES };
 
 export interface PackageStoreOptions {
-  readonly folder: string;
+  readonly directory: string;
   /** The type of the stored files. Default: Debian packages. */
   readonly kind?: typeof PACKAGES;
   readonly peers: Pick<PeerApiClient, "ask">;
@@ -32,24 +32,24 @@ export class PackageStore {
   get handlers(): Readonly<Record<string, PeerHandler>> {
     return {
       [this.#kind.topic]: async (_from, body) => {
-        const { sha256, offset } = openBody(this.#kind.topic, PackageRead, body);
+        const { sha256, offset } = parseBody(this.#kind.topic, PackageRead, body);
         const path = this.path(sha256);
         const { size } = await stat(path).catch(() => {
           throw new PeerApiError(404, `this node has no package ${sha256}`);
         });
-        const bytes = new Uint8Array(await readPiece(path, offset, this.#kind.pieceBytes));
+        const bytes = new Uint8Array(await readChunk(path, offset, this.#kind.pieceBytes));
         return encodeCbor({ size, bytes } satisfies FilePiece);
       },
     };
   }
 
   path(sha256: string): string {
-    return join(this.#options.folder, `${sha256}.${this.#kind.extension}`);
+    return join(this.#options.directory, `${sha256}.${this.#kind.extension}`);
   }
 
   /** Copies a file into the store and returns its SHA-256. The original is no longer needed afterwards. */
-  async take(file: string): Promise<string> {
-    const { folder: directory } = this.#options;
+  async add(file: string): Promise<string> {
+    const { directory } = this.#options;
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const tempPath = join(directory, "given.draft");
     await copyFile(file, tempPath);
@@ -85,7 +85,7 @@ export class PackageStore {
 
   /** Deletes all other packages. Call it once no node needs to fetch them. */
   async keepOnly(sha256: string): Promise<void> {
-    const { folder: directory } = this.#options;
+    const { directory } = this.#options;
     for (const name of await readdir(directory))
       if (name !== `${sha256}.${this.#kind.extension}`) await rm(join(directory, name), { force: true });
   }

@@ -21,7 +21,7 @@ export interface UpgradeNode {
 }
 
 /** The desired Kubernetes version and the rollout's progress, as stored in etcd. */
-export interface UpgradeWish {
+export interface DesiredUpgrade {
   /** For example "v1.35.4". */
   readonly version: string;
   /** The name of the node that is being upgraded. */
@@ -33,12 +33,12 @@ export interface UpgradeWish {
 }
 
 export interface UpgradeObserved {
-  readonly wish: UpgradeWish | undefined;
+  readonly desired: DesiredUpgrade | undefined;
   readonly nodes: readonly UpgradeNode[];
   /** The planning server. */
   readonly self: NodeId;
   /** A problem with etcd or an API server; undefined while all are healthy. */
-  readonly unwell: string | undefined;
+  readonly healthProblem: string | undefined;
   /** The reason, if an administrator has paused autopilot. */
   readonly pause: string | undefined;
 }
@@ -63,13 +63,7 @@ const MAX_CONCURRENT_INSTALLS = 4;
  * nodes that are not upgraded yet. Then one node at a time is upgraded: first all control planes, because no kubelet may be newer
  * than any API server, then the kubelets. Nothing starts while anything is unhealthy, so that a failure does not spread.
  */
-export function planUpgrade({
-  wish: desired,
-  nodes,
-  self,
-  unwell: healthProblem,
-  pause,
-}: UpgradeObserved): UpgradeStep {
+export function planUpgrade({ desired, nodes, self, healthProblem, pause }: UpgradeObserved): UpgradeStep {
   if (!desired) return { kind: "none" };
   if (desired.problem !== undefined) return { kind: "stopped", reason: desired.problem };
   const isDue: IsDue = ({ version }) => compareVersions(version, desired.version) < 0;
@@ -84,7 +78,9 @@ export function planUpgrade({
     return { kind: "install", nodes: needPackage.slice(0, MAX_CONCURRENT_INSTALLS) };
   const partOf = (node: UpgradeNode): UpgradePart => (node.hasControlPlane ? "kubelet" : "control-plane");
   const due = nodes.filter(isDue);
-  const [next] = due.filter(({ isAlive }) => isAlive).sort((left, right) => compareTurns(left, right, self));
+  const [next] = due
+    .filter(({ isAlive }) => isAlive)
+    .sort((left, right) => compareUpgradeOrder(left, right, self));
   const problem = healthProblem ?? unready(nodes, next, isDue);
   if (!next) {
     if (problem !== undefined) return { kind: "wait", reason: problem };
@@ -103,7 +99,7 @@ export function planUpgrade({
  */
 function isInProgress(
   { name, role, isAlive, hasControlPlane }: UpgradeNode,
-  { machine, part }: UpgradeWish,
+  { machine, part }: DesiredUpgrade,
 ): boolean {
   const isComplete = part === undefined || (part === "control-plane" && hasControlPlane);
   return name === machine && !isComplete && (isAlive || role === "server");
@@ -114,7 +110,7 @@ function isInProgress(
  * Among workers, those that are not Ready come first: one that went offline during its step stays unhealthy until it is repeated.
  * Ties are ordered by index.
  */
-export function compareTurns(left: UpgradeNode, right: UpgradeNode, self: NodeId): number {
+export function compareUpgradeOrder(left: UpgradeNode, right: UpgradeNode, self: NodeId): number {
   const priority = ({ role, nodeId, isReady, hasControlPlane }: UpgradeNode): number =>
     role === "worker" ? (isReady ? 5 : 4) : (hasControlPlane ? 2 : 0) + (nodeId === self ? 1 : 0);
   return priority(left) - priority(right) || left.rank - right.rank;

@@ -4,8 +4,8 @@ import type { UpgradeOrder, UpgradeProgress, UpgradeReport } from "@cluster-os/a
 import type { NodeId } from "@cluster-os/identity";
 import { compareVersions } from "@cluster-os/kubernetes";
 import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
-import { compareTurns, planUpgrade, type UpgradeNode, type UpgradeStep } from "./plan.ts";
-import type { StoredWish, Told, WishObject } from "./wish-object.ts";
+import { compareUpgradeOrder, planUpgrade, type UpgradeNode, type UpgradeStep } from "./plan.ts";
+import type { StoredUpgrade, RolloutStatus, UpgradeObject } from "./upgrade-object.ts";
 
 /** The time within which a restarted kubelet has to report its new version. */
 const KUBELET_MS = 180_000;
@@ -16,7 +16,7 @@ export interface RolloutOptions {
   readonly self: NodeId;
   readonly nodes: () => Promise<readonly ClusterNode[]>;
   /** Describes a problem with etcd or an API server; undefined while all are healthy. */
-  readonly unwell: (signal: AbortSignal) => Promise<string | undefined>;
+  readonly healthProblem: (signal: AbortSignal) => Promise<string | undefined>;
   readonly pause: () => string | undefined;
   /** Orders a node to start or continue an upgrade step, and returns its progress. */
   readonly order: (to: UpgradeNode, order: UpgradeOrder, signal: AbortSignal) => Promise<UpgradeProgress>;
@@ -31,7 +31,7 @@ export interface RolloutOptions {
 /** A node as the cluster's state describes it, without its reported upgrade progress. */
 export type ClusterNode = Omit<UpgradeNode, "hasPackage" | "hasControlPlane">;
 
-type Store = Pick<WishObject, "read" | "note">;
+type Store = Pick<UpgradeObject, "read" | "update">;
 
 interface Order {
   readonly node: UpgradeNode;
@@ -59,9 +59,9 @@ export class Rollout {
     this.#logStatus(desired, step);
     await this.#auditUpgradedNodes(desired, nodes);
     const current = step.kind === "order" ? { machine: step.node.name, part: step.part } : {};
-    const updated = { ...desired, ...current, told: wordsOf(step) };
+    const updated = { ...desired, ...current, told: describeStep(step) };
     // Store the step before it starts, so that another leader continues with the same node.
-    if (!isDeepStrictEqual(updated, desired) && !(await store.note(updated))) return;
+    if (!isDeepStrictEqual(updated, desired) && !(await store.update(updated))) return;
     if (step.kind === "install") return this.#install(store, updated, step.nodes, nodes, signal);
     if (step.kind !== "order") return;
     const { node, part } = step;
@@ -69,10 +69,10 @@ export class Rollout {
   }
 
   /** Reports the rollout's progress, for administrators. */
-  async report(desired: StoredWish | undefined, signal: AbortSignal): Promise<UpgradeReport> {
+  async report(desired: StoredUpgrade | undefined, signal: AbortSignal): Promise<UpgradeReport> {
     const { step, nodes } = await this.#plan(desired, signal);
     const { self } = this.#options;
-    const ordered = [...nodes].sort((left, right) => compareTurns(left, right, self));
+    const ordered = [...nodes].sort((left, right) => compareUpgradeOrder(left, right, self));
     return {
       ...(desired && {
         wanted: desired.version,
@@ -89,8 +89,8 @@ export class Rollout {
     };
   }
 
-  async #plan(desired: StoredWish | undefined, signal: AbortSignal) {
-    const { self, unwell: healthProblem, pause } = this.#options;
+  async #plan(desired: StoredUpgrade | undefined, signal: AbortSignal) {
+    const { self, healthProblem, pause } = this.#options;
     const nodes = (await this.#options.nodes()).map((node) => ({
       ...node,
       hasPackage: this.#reported.packages.has(node.name),
@@ -98,13 +98,13 @@ export class Rollout {
     }));
     return {
       nodes,
-      step: planUpgrade({ wish: desired, nodes, self, unwell: await healthProblem(signal), pause: pause() }),
+      step: planUpgrade({ desired, nodes, self, healthProblem: await healthProblem(signal), pause: pause() }),
     };
   }
 
   async #install(
     store: Store,
-    desired: StoredWish,
+    desired: StoredUpgrade,
     needPackage: readonly UpgradeNode[],
     nodes: readonly UpgradeNode[],
     signal: AbortSignal,
@@ -118,7 +118,7 @@ export class Rollout {
   /** Sends an order. Returns whether the step is known to be complete, or undefined if it failed, which stops the rollout. */
   async #order(
     store: Store,
-    desired: StoredWish,
+    desired: StoredUpgrade,
     { node, part, nodes }: Order,
     signal: AbortSignal,
   ): Promise<boolean | undefined> {
@@ -146,7 +146,7 @@ export class Rollout {
           : undefined;
     if (problem === undefined) return response.state === "done";
     // If this write fails, the node reports the problem again.
-    await store.note({ ...desired, problem: `${node.name}: ${problem}` });
+    await store.update({ ...desired, problem: `${node.name}: ${problem}` });
     return undefined;
   }
 
@@ -165,14 +165,14 @@ export class Rollout {
   }
 
   /** Audits all upgraded nodes in every pass, because an earlier append may have failed and the rollout does not wait for it. */
-  async #auditUpgradedNodes({ version }: StoredWish, nodes: readonly UpgradeNode[]): Promise<void> {
+  async #auditUpgradedNodes({ version }: StoredUpgrade, nodes: readonly UpgradeNode[]): Promise<void> {
     for (const node of nodes)
       if (compareVersions(node.version, version) >= 0)
         await this.#options.record({ kind: "upgrade", nodeId: node.nodeId, version: node.version });
   }
 
-  #logStatus({ version }: StoredWish, step: UpgradeStep): void {
-    const description = wordsOf(step).what;
+  #logStatus({ version }: StoredUpgrade, step: UpgradeStep): void {
+    const description = describeStep(step).what;
     if (description === this.#loggedStatus) return;
     this.#loggedStatus = description;
     this.#options.logger.info("Kubernetes upgrade status changed", { version, state: description });
@@ -190,13 +190,13 @@ function emptyReports(sha256: string) {
 }
 
 /** Returns the leader's stored status while the rollout is running. Each server computes a final status itself. */
-function statusOf(desired: StoredWish | undefined, step: UpgradeStep): Told {
+function statusOf(desired: StoredUpgrade | undefined, step: UpgradeStep): RolloutStatus {
   const isRunning = step.kind === "install" || step.kind === "order" || step.kind === "wait";
-  return (isRunning ? desired?.told : undefined) ?? wordsOf(step);
+  return (isRunning ? desired?.told : undefined) ?? describeStep(step);
 }
 
 /** Describes a step for administrators. */
-export function wordsOf(step: UpgradeStep): Told {
+export function describeStep(step: UpgradeStep): RolloutStatus {
   switch (step.kind) {
     case "none":
       return { state: "none", what: "no upgrade was requested" };

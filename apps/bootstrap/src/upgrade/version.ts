@@ -1,7 +1,7 @@
 import { compareVersions, parseVersion } from "@cluster-os/kubernetes";
 
 /** A node and the Kubernetes version that it reports. */
-export interface Running {
+export interface NodeVersion {
   readonly name: string;
   readonly version: string;
 }
@@ -10,7 +10,7 @@ export interface Running {
  * Returns why the nodes cannot be upgraded to `wanted`, or undefined if they can. Kubernetes upgrades one minor version at a
  * time, and cannot be downgraded (https://kubernetes.io/releases/version-skew-policy/).
  */
-export function refuseVersion(wanted: string, present: readonly Running[]): string | undefined {
+export function upgradeVersionProblem(wanted: string, present: readonly NodeVersion[]): string | undefined {
   const to = parseVersion(wanted);
   if (!to) return `"${wanted}" is not a Kubernetes version`;
   for (const { name, version } of present) {

@@ -10,7 +10,7 @@ import { systemClock, systemRng } from "@cluster-os/std/drivers";
 import { ProtocolDriver } from "../../src/protocol/driver.ts";
 import { StateFile } from "../../src/protocol/state-file.ts";
 
-export interface AgentOrder {
+export interface AgentOptions {
   /** The persisted state of a member. */
   readonly state: Uint8Array;
   readonly statePath: string;
@@ -18,7 +18,7 @@ export interface AgentOrder {
   readonly sealingKey: Uint8Array;
 }
 
-export type AgentQuestion = "received" | "report";
+export type AgentQuery = "received" | "report";
 
 export interface AgentReport {
   readonly port: number;
@@ -29,16 +29,16 @@ export interface AgentReport {
    * The other members and the keys of the signed cluster records. The node's own entry is excluded, because the node changes it
    * without input, for example when a gossip encryption key expires.
    */
-  readonly known: string;
+  readonly knownState: string;
   readonly residentBytes: number;
   readonly openFiles: number;
 }
 
-process.once("message", (options: AgentOrder) => void run(options));
+process.once("message", (options: AgentOptions) => void run(options));
 // Exit with the parent.
 process.on("disconnect", () => process.exit(1));
 
-async function run(options: AgentOrder): Promise<void> {
+async function run(options: AgentOptions): Promise<void> {
   const sealing = agreementKeyFromPrivate(options.sealingKey);
   const protocol = new NodeProtocol({
     identity: identityFromSeed(options.identitySeed),
@@ -78,7 +78,7 @@ async function run(options: AgentOrder): Promise<void> {
     logger: silentLogger,
   });
   await driver.feed({ kind: "wake" });
-  process.on("message", (query: AgentQuestion) => process.send?.(query === "received" ? received : report()));
+  process.on("message", (query: AgentQuery) => process.send?.(query === "received" ? received : report()));
 
   function report(): AgentReport {
     globalThis.gc?.();
@@ -90,7 +90,7 @@ async function run(options: AgentOrder): Promise<void> {
       port,
       received,
       counters: protocol.counters(),
-      known: JSON.stringify([members, [...protocol.facts().keys()]]),
+      knownState: JSON.stringify([members, [...protocol.facts().keys()]]),
       residentBytes: process.memoryUsage.rss(),
       openFiles: readdirSync("/proc/self/fd").length,
     };

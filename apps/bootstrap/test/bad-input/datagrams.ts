@@ -8,7 +8,7 @@ const BATCH_SIZE = 500;
 const PATIENCE_MS = 20_000;
 
 /** Sends mutated datagrams as fast as the agent receives them. */
-export class DatagramGun implements AsyncDisposable {
+export class DatagramSender implements AsyncDisposable {
   readonly #socket: Socket;
   readonly #port: number;
 
@@ -17,13 +17,13 @@ export class DatagramGun implements AsyncDisposable {
     this.#port = port;
   }
 
-  static async open(port: number): Promise<DatagramGun> {
+  static async open(port: number): Promise<DatagramSender> {
     const socket = createSocket("udp4");
     await new Promise<void>((resolve) => socket.bind(0, "127.0.0.1", resolve));
-    return new DatagramGun(socket, port);
+    return new DatagramSender(socket, port);
   }
 
-  async fire(options: {
+  async send(options: {
     readonly messages: readonly Uint8Array[];
     readonly rng: Rng;
     readonly count: number;

@@ -11,10 +11,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRng, type Rng } from "@cluster-os/std";
 import { readArguments, waitFor } from "@cluster-os/std/drivers";
-import type { AgentOrder, AgentQuestion, AgentReport } from "./agent.ts";
+import type { AgentOptions, AgentQuery, AgentReport } from "./agent.ts";
 import { recordedCluster } from "./corpus.ts";
-import { DatagramGun } from "./datagrams.ts";
-import { fireStreams } from "./streams.ts";
+import { DatagramSender } from "./datagrams.ts";
+import { sendStreams } from "./streams.ts";
 
 const MIB = 2 ** 20;
 /**
@@ -27,7 +27,7 @@ const MAX_GROWTH_MIB = 32;
 class Agent {
   readonly #process: ChildProcess;
 
-  constructor(options: AgentOrder) {
+  constructor(options: AgentOptions) {
     const execArgv = [
       "--expose-gc",
       "--max-semi-space-size=1",
@@ -50,7 +50,7 @@ class Agent {
     return this.#query("received");
   }
 
-  async #query<Result>(query: AgentQuestion): Promise<Result> {
+  async #query<Result>(query: AgentQuery): Promise<Result> {
     if (this.hasExited) throw new Error("the agent exited");
     const waiting = new AbortController();
     const { signal } = waiting;
@@ -119,9 +119,9 @@ async function sendBatch(
   rng: Rng,
   counts: { readonly datagrams: number; readonly streams: number },
 ): Promise<void> {
-  await using sender = await DatagramGun.open(port);
-  await sender.fire({ messages, rng, count: counts.datagrams, received: () => agent.received() });
-  await fireStreams({ port, messages, rng, count: counts.streams });
+  await using sender = await DatagramSender.open(port);
+  await sender.send({ messages, rng, count: counts.datagrams, received: () => agent.received() });
+  await sendStreams({ port, messages, rng, count: counts.streams });
 }
 
 function evaluate(
@@ -147,9 +147,9 @@ function evaluate(
     const grown = (after.counters[name] ?? 0) - (before.counters[name] ?? 0);
     if (grown > 0) throw new Error(`${grown} mutated messages were accepted (${name})`);
   }
-  if (after.known !== before.known)
+  if (after.knownState !== before.knownState)
     throw new Error(
-      `a mutated message was acted on: the state was\n${before.known}\nand is now\n${after.known}`,
+      `a mutated message was acted on: the state was\n${before.knownState}\nand is now\n${after.knownState}`,
     );
   if (grownMib > MAX_GROWTH_MIB) throw new Error(`the agent's memory grew by ${grownMib.toFixed(0)} MiB`);
 }

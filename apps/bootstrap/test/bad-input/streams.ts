@@ -6,7 +6,7 @@ import { mutated } from "./corpus.ts";
 const CONCURRENCY = 4;
 
 /** Opens one connection for each mutated frame. Some frames are truncated or too long, and some connections stay open briefly. */
-export async function fireStreams(options: {
+export async function sendStreams(options: {
   readonly port: number;
   readonly messages: readonly Uint8Array[];
   readonly rng: Rng;

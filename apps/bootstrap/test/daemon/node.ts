@@ -18,7 +18,7 @@ import { firewallEvents } from "../../src/firewall/events.ts";
 import { MESH_INTERFACE } from "../../src/mesh/interface.ts";
 import { settingsUnder } from "../../src/settings.ts";
 import { Steps } from "../../src/steps.ts";
-import { PretendedKubernetes } from "../twenty/pretended-kubernetes.ts";
+import { FakeKubernetes } from "../multi-node/fake-kubernetes.ts";
 
 const [root = ""] = process.argv.slice(2);
 const settings = settingsUnder({ etc: root, state: root, run: root, lib: root });
@@ -43,7 +43,7 @@ process.send?.("started");
 const [text] = (await once(process, "message")) as [string];
 const config = parseConfigFile(text, settings.configPath);
 const logger = createLogger({ level: "info" });
-for (const path of [settings.protocolStatePath, settings.actRecordPath])
+for (const path of [settings.protocolStatePath, settings.operationRecordPath])
   await mkdir(dirname(path), { recursive: true });
 await writeFile(settings.manifestsPath, JSON.stringify({ version: "0", digest: "0", objects: [] }));
 const device = new InMemoryWireGuard([MESH_INTERFACE], (key) => agreementKeyFromPrivate(key).publicKey);
@@ -61,7 +61,7 @@ const daemon = await startDaemon({
     seed: settingsOfFile(config),
     logger,
   }),
-  keys: await loadOrCreateKeys(settings.identityFolder, systemRng),
+  keys: await loadOrCreateKeys(settings.identityDirectory, systemRng),
   capabilities: { cpu: 1, memoryBytes: 4 * 2 ** 30, gpus: 0 },
   version: "0.0.0",
   mesh: reported("mesh", { implementation: "userspace", device, ensure: noop, remove: noop }, ["remove"]),
@@ -78,7 +78,7 @@ const daemon = await startDaemon({
   readConfig: async () => config,
   onDeparture: () => {},
   onDissolution: () => {},
-  distribution: reported("kubernetes", new PretendedKubernetes(join(root, "admin.kubeconfig")), ["repair"]),
+  distribution: reported("kubernetes", new FakeKubernetes(join(root, "admin.kubeconfig")), ["repair"]),
   agent: { start: noop, stop: noop },
   steps: new Steps(systemClock),
   clock: systemClock,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { silentLogger } from "@cluster-os/std";
 import type { NodeId } from "@cluster-os/identity";
 import { expect } from "chai";
-import { begunPath } from "../../src/departure/depart.ts";
+import { startedMarkerPath } from "../../src/departure/depart.ts";
 import { Departure } from "../../src/departure/departure.ts";
 import { planDeparture, type DepartureObserved } from "../../src/departure/plan.ts";
 
@@ -14,7 +14,7 @@ const { signal } = new AbortController();
 describe("planDeparture", () => {
   const server: DepartureObserved = {
     role: "server",
-    isToServe: true,
+    isElectedServer: true,
     hasOthers: true,
     isRetiring: false,
     mayReduce: false,
@@ -24,21 +24,21 @@ describe("planDeparture", () => {
   const held = { reason: "no worker is healthy", held: SELF };
 
   const cases: readonly [string, Partial<DepartureObserved>, string][] = [
-    ["a worker leaves at once", { role: "worker", isToServe: false }, "go"],
-    ["a node without a Kubernetes role leaves at once", { role: undefined, isToServe: false }, "go"],
+    ["a worker leaves at once", { role: "worker", isElectedServer: false }, "go"],
+    ["a node without a Kubernetes role leaves at once", { role: undefined, isElectedServer: false }, "go"],
     ["a server first hands over its control-plane role", {}, "retire"],
     ["a retiring server waits for the handover", { isRetiring: true }, "wait: n-b takes its place"],
     [
       "it still waits once it is no longer elected and its API is unreachable",
-      { isRetiring: true, isToServe: false, plan: undefined },
+      { isRetiring: true, isElectedServer: false, plan: undefined },
       "wait: the control-plane role cannot be handed over while the Kubernetes API is unreachable",
     ],
     [
       "it waits while it is demoted to a worker",
-      { isRetiring: true, isToServe: false, role: undefined },
+      { isRetiring: true, isElectedServer: false, role: undefined },
       "wait: this node is being demoted to a worker",
     ],
-    ["it leaves after the demotion", { isRetiring: true, isToServe: false, role: "worker" }, "go"],
+    ["it leaves after the demotion", { isRetiring: true, isElectedServer: false, role: "worker" }, "go"],
     [
       "a node that was elected again in the meantime waits until it is demoted",
       { isRetiring: true, role: "worker" },
@@ -99,7 +99,7 @@ class SimulatedNode {
   calls: string[] = [];
   killAt = Infinity;
   role: "server" | "worker" | undefined = "server";
-  isToServe = true;
+  isElectedServer = true;
   plan: DepartureObserved["plan"] = { reason: "n-b takes its place" };
   hasPods = true;
   hasNotifiedOthers = false;
@@ -122,9 +122,9 @@ class SimulatedNode {
       stopLoops: () => this.#do("loops", () => {}),
       leaveKubernetes: () => this.#do("kubernetes", () => (this.hasPods = false)),
       departurePath: this.departurePath,
-      tellOthers: () => this.#do("others", () => (this.hasNotifiedOthers = true)),
+      announceDeparture: () => this.#do("others", () => (this.hasNotifiedOthers = true)),
       stopMesh: () => this.#do("mesh", () => (this.hasMesh = false)),
-      onEnd: (hasLeft) => void (this.ended = hasLeft),
+      onFinished: (hasLeft) => void (this.ended = hasLeft),
       clock: { now: () => 0, wallTime: () => 0 },
       patience: 1,
       logger: silentLogger,
@@ -137,9 +137,9 @@ class SimulatedNode {
 
   /** Returns the current state, then advances it as autopilot and the node's loops would between two observations. */
   #observe() {
-    const seen = { role: this.role, isToServe: this.isToServe, plan: this.plan };
+    const seen = { role: this.role, isElectedServer: this.isElectedServer, plan: this.plan };
     if (this.#isRetiring && this.role === "server" && this.plan?.held === undefined) {
-      if (this.isToServe) Object.assign(this, { isToServe: false, plan: undefined });
+      if (this.isElectedServer) Object.assign(this, { isElectedServer: false, plan: undefined });
       else this.role = "worker";
     }
     return { ...seen, hasOthers: true, pause: undefined };
@@ -231,12 +231,12 @@ describe("a departure", () => {
       expect(error).to.be.instanceOf(Killed);
       node.killAt = Infinity;
       node.calls = [];
-      const hasStarted = await exists(begunPath(node.departurePath));
+      const hasStarted = await exists(startedMarkerPath(node.departurePath));
       await node.daemon().resume(signal);
       if (hasStarted) {
         expect(node).to.include({ hasPods: false, hasNotifiedOthers: true, hasMesh: false });
         expect(await node.hasLeftCluster()).to.equal(true);
-        expect(await exists(begunPath(node.departurePath))).to.equal(false);
+        expect(await exists(startedMarkerPath(node.departurePath))).to.equal(false);
       } else {
         expect(node).to.include({ hasPods: true, hasNotifiedOthers: false, hasMesh: true });
         expect(node.calls).to.deep.equal([]);

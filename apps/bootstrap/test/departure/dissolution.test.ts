@@ -2,7 +2,7 @@ import { access, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:f
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect } from "chai";
-import { setClusterAside } from "../../src/departure/dissolution.ts";
+import { archiveCluster } from "../../src/departure/dissolution.ts";
 import { settingsUnder } from "../../src/settings.ts";
 
 describe("the local state of an abandoned cluster", () => {
@@ -16,15 +16,15 @@ describe("the local state of an abandoned cluster", () => {
       for (const path of [
         settings.protocolStatePath,
         settings.clusterConfigurationPath,
-        join(settings.snapshotsFolder, "a.snapshot"),
-        join(settings.identityFolder, "key"),
+        join(settings.snapshotsDirectory, "a.snapshot"),
+        join(settings.identityDirectory, "key"),
       ]) {
         await mkdir(dirname(path), { recursive: true });
         await writeFile(path, "kept");
       }
     };
     await fill();
-    const first = await setClusterAside(settings, "c0ffee");
+    const first = await archiveCluster(settings, "c0ffee");
     expect((await readdir(first)).sort()).to.deep.equal([
       "cluster-configuration.json",
       "protocol.cbor",
@@ -32,9 +32,9 @@ describe("the local state of an abandoned cluster", () => {
     ]);
     expect(await readFile(join(first, "snapshots/a.snapshot"), "utf8")).to.equal("kept");
     await access(settings.protocolStatePath);
-    await access(join(settings.identityFolder, "key"));
+    await access(join(settings.identityDirectory, "key"));
     await fill();
-    const second = await setClusterAside(settings, "c0ffee");
+    const second = await archiveCluster(settings, "c0ffee");
     expect(await readdir(second)).to.have.length(3);
     expect(await readdir(first)).to.have.length(3);
   });

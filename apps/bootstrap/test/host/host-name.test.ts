@@ -78,8 +78,8 @@ describe("a host's names", () => {
     await writeFile(hostnamePath, "other\n");
     await writeFile(hostsPath, "10.0.0.9 nas # B\xfcro\n", "latin1");
     const names = new HostNames(store, "n-a", { ...silentLogger, info: (text) => void logged.push(text) });
-    await names.keep(NODES);
-    await names.keep(NODES);
+    await names.reconcile(NODES);
+    await names.reconcile(NODES);
     expect(kernel).to.equal("n-a");
     expect(await readFile(hostnamePath, "utf8")).to.equal("n-a\n");
     expect(await readFile(hostsPath, "latin1")).to.equal(

@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { generateIdentity, nodeName, type NodeId } from "@cluster-os/identity";
 import type { EtcdMemberStatus } from "@cluster-os/kubernetes";
 import { seededRng } from "@cluster-os/std";
-import { askForCredentials, credentialsHandler } from "../../src/kubernetes/credentials.ts";
+import { requestJoinCredentials, credentialsHandler } from "../../src/kubernetes/credentials.ts";
 import { askToStepDown, stepDownHandler } from "../../src/kubernetes/step-down.ts";
 import type { PeerApiClient } from "../../src/peer-api/client.ts";
 
@@ -56,7 +56,7 @@ class Fixture {
       "ask"
     > as PeerApiClient;
     const request = { role, act, epoch: 0, rolesEpoch: this.rolesEpoch };
-    return askForCredentials({ peers, from: a, address: "10.86.0.1", request, signal });
+    return requestJoinCredentials({ peers, from: a, address: "10.86.0.1", request, signal });
   }
 
   stepDown(from: NodeId, mode: "demote" | "set-aside" = "demote") {

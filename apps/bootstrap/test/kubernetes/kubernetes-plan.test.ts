@@ -3,7 +3,7 @@ import { seededRng } from "@cluster-os/std";
 import { generateIdentity } from "@cluster-os/identity";
 import {
   planKubernetes,
-  type ActRecord,
+  type OperationRecord,
   type KubernetesAction,
   type KubernetesObserved,
 } from "../../src/kubernetes/plan.ts";
@@ -28,7 +28,12 @@ const base: KubernetesObserved = {
 };
 
 const settled = { isEstablished: true } as const;
-const completed = (act: ActRecord["act"]): ActRecord => ({ act, epoch: 0, rolesEpoch: 0, isComplete: true });
+const completed = (act: OperationRecord["act"]): OperationRecord => ({
+  act,
+  epoch: 0,
+  rolesEpoch: 0,
+  isComplete: true,
+});
 
 const table: { name: string; observed: Partial<KubernetesObserved>; expected: Partial<KubernetesAction> }[] =
   [

@@ -33,7 +33,7 @@ describe("a kubelet whose certificate has expired", () => {
         },
       },
       placement: () => ({}) as NodePlacement,
-      helper: () => helper,
+      readyServer: () => helper,
       requestCredentials: async (from) => {
         calls.push(`asked ${from}`);
         return granted;

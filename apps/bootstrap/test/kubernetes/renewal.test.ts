@@ -1,7 +1,12 @@
 import type { CertificateState, EtcdMemberStatus } from "@cluster-os/kubernetes";
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
-import { judgeRenewal, Renewal, type RenewalSlot, type Surroundings } from "../../src/kubernetes/renewal.ts";
+import {
+  evaluateRenewal,
+  Renewal,
+  type RenewalSlot,
+  type ControlPlaneHealth,
+} from "../../src/kubernetes/renewal.ts";
 
 const { signal } = new AbortController();
 const member = (name: string, change: Partial<EtcdMemberStatus> = {}): EtcdMemberStatus => ({
@@ -12,14 +17,14 @@ const member = (name: string, change: Partial<EtcdMemberStatus> = {}): EtcdMembe
   healthy: true,
   ...change,
 });
-const HEALTHY: Surroundings = {
+const HEALTHY: ControlPlaneHealth = {
   kind: "server",
   etcdMembers: [member("n-a"), member("n-b"), member("n-c")],
   unready: [],
 };
-const WORKER: Surroundings = { kind: "worker", etcdMembers: [], unready: [] };
-const ALONE: Surroundings = { ...HEALTHY, etcdMembers: [member("n-a")] };
-const NO_ETCD: Surroundings = { ...HEALTHY, etcdMembers: [] };
+const WORKER: ControlPlaneHealth = { kind: "worker", etcdMembers: [], unready: [] };
+const ALONE: ControlPlaneHealth = { ...HEALTHY, etcdMembers: [member("n-a")] };
+const NO_ETCD: ControlPlaneHealth = { ...HEALTHY, etcdMembers: [] };
 
 describe("whether certificates are renewed now", () => {
   const oneFailed = {
@@ -28,7 +33,7 @@ describe("whether certificates are renewed now", () => {
   };
   const joining = { ...HEALTHY, etcdMembers: [member("n-a"), member("", { isLearner: true })] };
   const unready = { ...HEALTHY, unready: ["n-c"] };
-  const table: readonly (readonly [CertificateState, string, Surroundings, string])[] = [
+  const table: readonly (readonly [CertificateState, string, ControlPlaneHealth, string])[] = [
     ["current", "all healthy", HEALTHY, "nothing"],
     ["current", "one failed", oneFailed, "nothing"],
     ["due", "all healthy", HEALTHY, "renew with the slot"],
@@ -47,7 +52,7 @@ describe("whether certificates are renewed now", () => {
   ];
   for (const [state, name, context, expected] of table) {
     it(`${state}, ${name}: ${expected}`, () => {
-      const decision = judgeRenewal(state, context);
+      const decision = evaluateRenewal(state, context);
       const how =
         decision.kind === "renew"
           ? [decision.takesTurn && " with the slot", decision.isPressing && ", API or not"]
@@ -57,9 +62,9 @@ describe("whether certificates are renewed now", () => {
   }
 
   it("names the member that it waits for", () => {
-    expect(judgeRenewal("due", oneFailed)).to.deep.include({ reason: "n-b is not a healthy voter" });
-    expect(judgeRenewal("due", joining)).to.deep.include({ reason: "10.86.0.1 is not a healthy voter" });
-    expect(judgeRenewal("due", unready)).to.deep.include({
+    expect(evaluateRenewal("due", oneFailed)).to.deep.include({ reason: "n-b is not a healthy voter" });
+    expect(evaluateRenewal("due", joining)).to.deep.include({ reason: "10.86.0.1 is not a healthy voter" });
+    expect(evaluateRenewal("due", unready)).to.deep.include({
       reason: "the API server of n-c is not responding",
     });
   });
@@ -99,7 +104,7 @@ describe("a renewal", () => {
           if (slotResult === "taken") calls.push("taken");
           return slotResult;
         },
-        giveBack: async () => {
+        release: async () => {
           if (!canRelease) throw new Error("no API");
           calls.push("released");
         },

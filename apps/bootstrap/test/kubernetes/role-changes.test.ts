@@ -6,11 +6,11 @@ import { nextGeneration } from "@cluster-os/admission";
 import { generateIdentity, nodeName } from "@cluster-os/identity";
 import type { Distribution, EtcdMemberStatus, KubernetesStatus, NodePlacement } from "@cluster-os/kubernetes";
 import { seededRng, silentLogger } from "@cluster-os/std";
-import { ActRecordFile } from "../../src/kubernetes/act-record.ts";
+import { OperationRecordFile } from "../../src/kubernetes/operation-record.ts";
 import { KubernetesController } from "../../src/kubernetes/controller.ts";
-import { judgeJoin } from "../../src/kubernetes/credentials.ts";
-import { roleAfter, type ActRecord } from "../../src/kubernetes/plan.ts";
-import { judgeStepDown } from "../../src/kubernetes/step-down.ts";
+import { evaluateJoin } from "../../src/kubernetes/credentials.ts";
+import { roleAfter, type OperationRecord } from "../../src/kubernetes/plan.ts";
+import { evaluateStepDown } from "../../src/kubernetes/step-down.ts";
 
 const [self, other] = [1, 2].map((seed) => generateIdentity(seededRng(seed)).nodeId) as [never, never];
 const selfName = nodeName(self);
@@ -39,13 +39,13 @@ class Fixture {
   rolesEpoch = 1;
   calls: string[] = [];
   killAt = Infinity;
-  readonly #record: ActRecordFile;
+  readonly #record: OperationRecordFile;
 
   constructor(path: string) {
-    this.#record = new ActRecordFile(path);
+    this.#record = new OperationRecordFile(path);
   }
 
-  async startFrom(act: ActRecord["act"]): Promise<void> {
+  async startFrom(act: OperationRecord["act"]): Promise<void> {
     await this.#record.write({ act, epoch: 0, rolesEpoch: 0, isComplete: true });
     const isServer = roleAfter(act) === "server";
     Object.assign(this, {
@@ -66,7 +66,7 @@ class Fixture {
     }
   }
 
-  get record(): Promise<ActRecord | undefined> {
+  get record(): Promise<OperationRecord | undefined> {
     return this.#record.read();
   }
 
@@ -164,12 +164,12 @@ class Fixture {
       distribution: this.#distribution(),
       record: {
         read: () => record.read(),
-        write: (act: ActRecord) =>
+        write: (act: OperationRecord) =>
           this.#do(`record ${act.act} ${act.isComplete ? "done" : "begun"}`, () => {}).finally(() =>
             record.write(act),
           ),
         remove: () => record.remove(),
-      } as Pick<ActRecordFile, "read" | "write" | "remove"> as ActRecordFile,
+      } as Pick<OperationRecordFile, "read" | "write" | "remove"> as OperationRecordFile,
       observe: () => ({
         self,
         isReachable: true,
@@ -193,11 +193,11 @@ class Fixture {
         return { isMember };
       },
       onChanged: () => {},
-      onServerNoMore: () => this.#do("signing key deleted", () => (this.hasSeed = false)),
+      onDemoted: () => this.#do("signing key deleted", () => (this.hasSeed = false)),
       onState: () => {},
       onJoined: () => Promise.resolve(),
       onRestored: ({ id }) => this.#do("roles published", () => this.restored.add(id)),
-      mayBegin: () => Promise.resolve(true),
+      mayStart: () => Promise.resolve(true),
       afterInit: () => this.#do("base objects", () => {}),
       maintain: () => Promise.resolve(),
       agent: { start: () => Promise.resolve(), stop: () => Promise.resolve() },
@@ -223,7 +223,7 @@ describe("a change of role", () => {
 
   it("is recovered when the interruption left neither a server nor a worker, as it can with k3s", async () => {
     const path = join(directory, "act.json");
-    await new ActRecordFile(path).write({ act: "demote", epoch: 0, rolesEpoch: 1, isComplete: false });
+    await new OperationRecordFile(path).write({ act: "demote", epoch: 0, rolesEpoch: 1, isComplete: false });
     const fixture = Object.assign(new Fixture(path), {
       kind: "none",
       isVoter: false,
@@ -332,7 +332,11 @@ describe("a change of role", () => {
     expectDone(fixture, false);
   });
 
-  async function countPoints(from: ActRecord["act"], isElected: boolean, path: string): Promise<number> {
+  async function countPoints(
+    from: OperationRecord["act"],
+    isElected: boolean,
+    path: string,
+  ): Promise<number> {
     const fixture = new Fixture(path);
     await fixture.startFrom(from);
     fixture.isElected = isElected;
@@ -367,7 +371,7 @@ describe("the decision on a server's request to step down", () => {
     members: readonly EtcdMemberStatus[],
     servers: readonly string[],
     mode: "demote" | "set-aside" = "demote",
-  ) => judgeStepDown({ name: "c", members, servers, wish: mode }).kind;
+  ) => evaluateStepDown({ name: "c", members, servers, wish: mode }).kind;
 
   it("hands over while all other members are healthy", () => {
     expect(decide([member("a"), member("b"), member("c")], ["a", "b"])).to.equal("hand-over");
@@ -401,7 +405,7 @@ describe("the decision on a server's request to step down", () => {
 
 describe("the decision on a node's request to join etcd", () => {
   const decide = (members: readonly EtcdMemberStatus[], servers: readonly string[]) =>
-    judgeJoin({ name: "d", members, servers });
+    evaluateJoin({ name: "d", members, servers });
 
   it("first removes unresponsive members that are no longer elected", () => {
     expect(decide([member("a"), member("b"), member("c", "unresponsive")], ["a", "b", "d"])).to.deep.equal({

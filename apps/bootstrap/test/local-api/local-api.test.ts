@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import { LocalApiClient, LocalApiError } from "@cluster-os/api/drivers";
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
-import { serveLocalApi, type LocalApiAnswers } from "../../src/local-api/server.ts";
+import { serveLocalApi, type LocalApiHandlers } from "../../src/local-api/server.ts";
 import { PeerApiError } from "../../src/peer-api/protocol.ts";
 
 const CLUSTER = { nodes: [], controlPlane: { voters: [], learners: [] } };
@@ -17,7 +17,7 @@ describe("the local API", () => {
   let directory: string;
   let sockets: { readonly group: string; readonly root: string };
   let serving: AsyncDisposable;
-  const answers: LocalApiAnswers = {
+  const answers: LocalApiHandlers = {
     supportReport: ({ node }) => Promise.resolve({ report: node }),
     status: () => Promise.reject(new Error("kubeadm does not answer")),
     cluster: () => Promise.resolve(CLUSTER),
@@ -44,7 +44,7 @@ describe("the local API", () => {
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), "bootstrap-api-"));
     sockets = { group: join(directory, "bootstrap.sock"), root: join(directory, "root.sock") };
-    serving = await serveLocalApi({ sockets, answers, logger: silentLogger });
+    serving = await serveLocalApi({ sockets, handlers: answers, logger: silentLogger });
   });
   afterEach(async () => {
     await serving[Symbol.asyncDispose]();
@@ -115,7 +115,7 @@ describe("the local API", () => {
   it("replaces a socket that a killed process left behind", async () => {
     await serving[Symbol.asyncDispose]();
     await writeFile(sockets.group, "");
-    serving = await serveLocalApi({ sockets, answers, logger: silentLogger });
+    serving = await serveLocalApi({ sockets, handlers: answers, logger: silentLogger });
     expect(await new LocalApiClient({ socketPath: sockets.group }).cluster()).to.deep.equal(CLUSTER);
   });
 });

@@ -3,7 +3,7 @@ import { InMemoryWireGuard } from "@cluster-os/mesh";
 import { silentLogger } from "@cluster-os/std";
 import {
   chooseImplementation,
-  lookAtMesh,
+  observeMesh,
   MESH_INTERFACE,
   openMeshInterface,
   type MeshInterface,
@@ -107,7 +107,7 @@ describe("the mesh interface", () => {
 describe("observing the mesh", () => {
   const same = (key: Uint8Array): Uint8Array => key;
   const observe = (names: readonly string[]) =>
-    lookAtMesh({ implementation: "userspace", device: new InMemoryWireGuard(names, same) });
+    observeMesh({ implementation: "userspace", device: new InMemoryWireGuard(names, same) });
 
   it("returns its device", async () => {
     const { mesh, error } = await observe([MESH_INTERFACE]);

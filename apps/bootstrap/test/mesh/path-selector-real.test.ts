@@ -4,8 +4,8 @@ import {
   buildWireGuardGo,
   ip,
   Lan,
-  SOCKET_FOLDER,
-  whyNotHere,
+  SOCKET_DIRECTORY,
+  reasonToSkip,
   type LanMachine,
 } from "@cluster-os/mesh/testing";
 import { silentLogger } from "@cluster-os/std";
@@ -16,7 +16,7 @@ import { announceLinks } from "../../src/mesh/path-choice.ts";
 import { PathSelector } from "../../src/mesh/path-selector.ts";
 
 const device = new UserspaceWireGuard({
-  socketFolder: SOCKET_FOLDER,
+  socketFolder: SOCKET_DIRECTORY,
   publicKeyOf: (privateKey) => agreementKeyFromPrivate(privateKey).publicKey,
 });
 const PORT = 51820;
@@ -107,7 +107,7 @@ class Node {
   }
 }
 
-const skipReason = await whyNotHere();
+const skipReason = await reasonToSkip();
 if (skipReason !== undefined) it(`paths over real interfaces are not tested here: ${skipReason}`);
 else {
   describe("mesh traffic between two nodes with a cable and WiFi", function () {

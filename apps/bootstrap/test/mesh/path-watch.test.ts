@@ -1,4 +1,4 @@
-import type { PathCarries } from "@cluster-os/mesh";
+import type { PathProbeResult } from "@cluster-os/mesh";
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { PathWatch } from "../../src/mesh/path-watch.ts";
@@ -18,7 +18,7 @@ class Mesh {
   readonly watch = new PathWatch({
     peers: () => this.peers.map((name) => ({ name, address: name })),
     mtu: () => this.mtu,
-    look: (address, bytes) => Promise.resolve(this.#probe(address, bytes)),
+    probe: (address, bytes) => Promise.resolve(this.#probe(address, bytes)),
     onLimit: () => {
       this.limits += 1;
       this.apply();
@@ -41,7 +41,7 @@ class Mesh {
     return this.probes;
   }
 
-  #probe(address: string, bytes: number): PathCarries {
+  #probe(address: string, bytes: number): PathProbeResult {
     this.probes.push(`${address} ${bytes}`);
     if (address === this.unresponsive) return "none";
     return bytes <= this.pathMtu ? "all" : "small";

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import type { Subnets } from "../../src/host/machine.ts";
+import type { Subnets } from "../../src/host/inventory.ts";
 import { SubnetWatch } from "../../src/protocol/subnet-watch.ts";
 
 describe("the watch on a host's subnets", () => {

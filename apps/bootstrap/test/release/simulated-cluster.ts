@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import type { StorageVerdict } from "@cluster-os/api";
+import type { StorageDecision } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
 import type { InstallAttempt, ReleaseInstaller } from "../../src/release/installer.ts";
 import { NodeUpgrade } from "../../src/release/node-upgrade.ts";
@@ -107,7 +107,7 @@ export class SimulatedCluster {
   etcdProblem: string | undefined;
   pods: string | undefined;
   lockHolder: string | undefined;
-  storage: StorageVerdict["verdict"] = "yes";
+  storage: StorageDecision["verdict"] = "yes";
   #now = 0;
   #leading = this.#lead();
   readonly #nodes = new Map<string, SimulatedNode>();

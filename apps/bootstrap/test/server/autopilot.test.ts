@@ -7,8 +7,8 @@ import type { EtcdMemberStatus } from "@cluster-os/kubernetes";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { Autopilot } from "../../src/server/autopilot/autopilot.ts";
 import { outdatedNodes } from "../../src/server/outdated.ts";
-import { describeAct } from "../../src/server/node-events.ts";
-import { eventsOf, type AutopilotAct } from "../../src/server/autopilot/events.ts";
+import { describeNodeEvent } from "../../src/server/node-events.ts";
+import { eventsOf, type AutopilotChange } from "../../src/server/autopilot/events.ts";
 import type { Roles } from "../../src/server/autopilot/roles-object.ts";
 
 const [a, b, c, d] = [1, 2, 3, 4].map((seed) => generateIdentity(seededRng(seed)).nodeId) as [
@@ -40,7 +40,7 @@ class Fixture {
   hold: string | undefined;
   signed: number[] = [];
   removed: string[] = [];
-  reported: AutopilotAct[] = [];
+  reported: AutopilotChange[] = [];
   /** The audit events, deduplicated by subject as in the real log. */
   readonly recorded = new Map<string, AuditEvent>();
   /** The calls, in order. */
@@ -49,7 +49,7 @@ class Fixture {
   readonly autopilot = new Autopilot({
     policy: () => ({ ...DEFAULT_AUTOPILOT_POLICY, graceMs: 20_000 }),
     hold: () => this.hold,
-    heedsZones: () => this.heedsZones,
+    isZoneAware: () => this.heedsZones,
     etcdMembers: () => Promise.resolve(this.#members()),
     nodes: () =>
       all.map((nodeId, at) => ({
@@ -67,13 +67,13 @@ class Fixture {
       this.known = epoch;
       return Promise.resolve();
     },
-    bury: ({ nodeName: name, memberId }) => {
+    removeDeadMember: ({ nodeName: name, memberId }) => {
       this.calls.push("remove member");
       const isListed = this.#members().some(({ id, healthy }) => id === memberId && !healthy);
       if (isListed) this.removed.push(name);
       return Promise.resolve(isListed);
     },
-    tell: (act) => {
+    onChange: (act) => {
       this.reported.push(act);
       return Promise.resolve();
     },
@@ -339,7 +339,7 @@ describe("autopilot's events", () => {
   it("are recorded on each node that an action affects", () => {
     const action = { kind: "replace", lost: c, nodeId: d } as const;
     const events = eventsOf({ action, reason: "it is lost", epoch: 3 });
-    expect(events.map(({ node, act }) => describeAct(node, act))).to.deep.equal([
+    expect(events.map(({ node, act }) => describeNodeEvent(node, act))).to.deep.equal([
       {
         type: "Warning",
         reason: "ServerLost",

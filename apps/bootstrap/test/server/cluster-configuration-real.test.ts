@@ -5,7 +5,7 @@ import { SERVERS_GROUP, serverUser, settingsOfFile, type ClusterConfigFile } fro
 import { KubeClient } from "@cluster-os/kube";
 import { silentLogger } from "@cluster-os/std";
 import type { ApiServer } from "@cluster-os/tools/api-server";
-import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { ClusterSettings } from "../../src/cluster-settings.ts";
 import { ConfigurationObject } from "../../src/server/cluster-configuration.ts";
@@ -52,14 +52,16 @@ describe("two servers and the ClusterConfiguration on a real API server", functi
     using _b = second.kube;
     const reconcile = async ({ object }: typeof first): Promise<void> => {
       await object.read();
-      await object.keep(autopilot, NOW);
+      await object.reconcile(autopilot, NOW);
     };
     await reconcile(first);
     await reconcile(second);
     expect([first, second].map(({ settings }) => settings.isOpen)).to.deep.equal([false, false]);
 
     const patch = JSON.stringify({ spec: { admission: { mode: "Open" }, servers: { maximum: 1 } } });
-    done(await api.kubectl(["patch", "clusterconfiguration", "cluster", "--type=merge", `--patch=${patch}`]));
+    requireKubectlSuccess(
+      await api.kubectl(["patch", "clusterconfiguration", "cluster", "--type=merge", `--patch=${patch}`]),
+    );
     for (const one of [first, second]) await reconcile(one);
     expect([first, second].map(({ settings }) => settings.isOpen)).to.deep.equal([true, true]);
 

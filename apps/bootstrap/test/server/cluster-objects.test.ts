@@ -24,7 +24,7 @@ describe("a node's objects", () => {
     objects = new ClusterObjects({
       kube,
       watches: new ServerWatches({ clock: systemClock, rng: seededRng(1), logger: silentLogger }),
-      events: { tell: () => Promise.resolve() },
+      events: { emit: () => Promise.resolve() },
       addressPlan: chooseAddressPlan([]),
       roster: () => [{ nodeId, index: 1, hasLeft: false }],
       isServer: () => true,

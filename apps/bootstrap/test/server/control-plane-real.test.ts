@@ -4,7 +4,7 @@ import { KubeClient, resourceOf, RESOURCES } from "@cluster-os/kube";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { delay, systemClock, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
-import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { LanObjects } from "../../src/addons/lan.ts";
 import { kubeletUser } from "../../src/addons/serving-request.ts";
@@ -56,7 +56,7 @@ describe("bootstrap's watches on a real API server", function () {
   });
 
   it("show a kubelet its Node and the LoadBalancer Services", async () => {
-    done(
+    requireKubectlSuccess(
       await api.kubectl(
         "create clusterrolebinding nodes --clusterrole=system:node --group=system:nodes".split(" "),
       ),
@@ -77,7 +77,7 @@ describe("bootstrap's watches on a real API server", function () {
     await change(2);
     const { metadata } = await kubelet.get(RESOURCES.node, { name: "n-a" });
     expect(metadata.annotations?.[NODE_LAN_ANNOTATION]).to.equal(JSON.stringify(lan));
-    done(await api.kubectl("create service loadbalancer web --tcp=80".split(" ")));
+    requireKubectlSuccess(await api.kubectl("create service loadbalancer web --tcp=80".split(" ")));
     await change(3);
   });
 });

@@ -90,7 +90,7 @@ describe("the control plane of a server", function () {
     expect(follower.settings.isOpen).to.equal(false);
 
     const { nodeId } = generateIdentity(seededRng(99));
-    follower.controlPlane.apply(nodeId, true);
+    follower.controlPlane.requestJoin(nodeId, true);
     await run(2);
     expect(cluster.nodeIds).not.to.include(nodeId);
     await change(watches.clusterNodes, () =>

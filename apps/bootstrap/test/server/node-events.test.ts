@@ -31,7 +31,7 @@ describe("events of the servers' bootstrap", () => {
   for (const { act, reason, note } of cases) {
     it(`${reason} is recorded on the ClusterNode, by its uid`, async () => {
       const { events, created } = api(true);
-      await events.tell("n-a", act);
+      await events.emit("n-a", act);
       await Promise.resolve();
       expect(created).to.have.length(1);
       expect(created[0]).to.deep.include({
@@ -46,7 +46,7 @@ describe("events of the servers' bootstrap", () => {
 
   it("no event is recorded for a node without a ClusterNode", async () => {
     const { events, created } = api(false);
-    await events.tell("n-a", { kind: "left" });
+    await events.emit("n-a", { kind: "left" });
     expect(created).to.deep.equal([]);
   });
 });

@@ -6,7 +6,7 @@ import {
   nodeIndexObject,
   nodeLeaseObject,
   readRevocation,
-  RESTING_LABEL,
+  QUARANTINED_LABEL,
   revocationName,
   type ClusterNodeObject,
 } from "@cluster-os/api";
@@ -17,7 +17,7 @@ import { FakeApiServer } from "@cluster-os/kube/testing";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { CLUSTER_NODES, createOnce } from "../../src/server/kube.ts";
-import type { NodeAct } from "../../src/server/node-events.ts";
+import type { NodeEvent } from "../../src/server/node-events.ts";
 import { Revocations } from "../../src/server/revocation/revocations.ts";
 
 const NOW = 1_700_000_000_000;
@@ -49,7 +49,7 @@ describe("revocations in the API", () => {
   /** Creates one server's `Revocations`, and records what it publishes, reports and removes. */
   function onServer(owner: NodeId = self) {
     const revoked: RevocationDecision[] = [];
-    const reported: NodeAct["kind"][] = [];
+    const reported: NodeEvent["kind"][] = [];
     const removed: string[] = [];
     const known: NodeId[] = [];
     /** The voters that were removed before the revocation cut them off from the mesh. */
@@ -65,7 +65,7 @@ describe("revocations in the API", () => {
           known.map((nodeId) => ({ clusterId: "c0ffee", nodeId, revokedAt: 7, retiredJoinKeys: [KEY] })),
         joinKeyIds: [KEY],
       },
-      events: { tell: (_, act) => Promise.resolve(void reported.push(act.kind)) },
+      events: { emit: (_, act) => Promise.resolve(void reported.push(act.kind)) },
       etcdMembers: () =>
         Promise.resolve(
           SERVERS.map((nodeId) => ({
@@ -76,7 +76,7 @@ describe("revocations in the API", () => {
             healthy: true,
           })),
         ),
-      mayHaveServed: () => Promise.resolve(false),
+      mayHaveBeenServer: () => Promise.resolve(false),
       revoke: (decision) => Promise.resolve(void revoked.push(decision)),
       removeMember: (name) => Promise.resolve(void removed.push(name)),
       removeVoter: async (name) => {
@@ -115,7 +115,7 @@ describe("revocations in the API", () => {
     expect(await exists(index), "the index is taken for the next admission").to.equal(true);
     await revocations.round(NOW);
     const quarantined = await kube.find(RESOURCES.configMap, index.metadata);
-    expect(quarantined?.metadata.labels?.[RESTING_LABEL]).to.equal("true");
+    expect(quarantined?.metadata.labels?.[QUARANTINED_LABEL]).to.equal("true");
   });
 
   it("are decided once: a second server publishes the same decision", async () => {
@@ -163,7 +163,7 @@ describe("revocations in the API", () => {
     expect(node === undefined || node.metadata.deletionTimestamp !== undefined).to.equal(true);
     const index = nodeIndexObject(3, worker);
     const quarantined = await kube.find(RESOURCES.configMap, index.metadata);
-    expect(quarantined?.metadata.labels?.[RESTING_LABEL]).to.equal("true");
+    expect(quarantined?.metadata.labels?.[QUARANTINED_LABEL]).to.equal("true");
     expect(await exists(clusterNodeObject(nodeName(server)))).to.equal(true);
     await revocations.round(NOW);
     expect(removed).to.have.length(1);

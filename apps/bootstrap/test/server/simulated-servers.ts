@@ -7,7 +7,7 @@ import {
   clusterNodeObject,
   NAMESPACE,
   nodeIndexObject,
-  RESTING_LABEL,
+  QUARANTINED_LABEL,
   settingsOfFile,
 } from "@cluster-os/api";
 import type { NodeProtocol } from "@cluster-os/formation";
@@ -27,7 +27,7 @@ import { autopilotNodes } from "../../src/kubernetes/observe.ts";
 import { autopilotPolicy } from "../../src/server/autopilot/policy.ts";
 import { ControlPlane } from "../../src/server/control-plane.ts";
 import { CLUSTER_CONFIGURATIONS, CLUSTER_NODES } from "../../src/server/kube.ts";
-import { planIdentity, planMember } from "../../src/server/verdicts.ts";
+import { planIdentity, planMember } from "../../src/server/node-conditions.ts";
 import { View } from "../../src/view.ts";
 
 export const SERVER_RESOURCES = [...Object.values(RESOURCES), CLUSTER_NODES, CLUSTER_CONFIGURATIONS];
@@ -95,7 +95,7 @@ export class SimulatedServers implements AsyncDisposable {
         configMap("kube-system", "coredns", { Corefile: ".:53 {\n    errors\n    reload\n}\n" }),
         ...complete.map((nodeId, at) => {
           const index = nodeIndexObject(at + 6, nodeId);
-          return { ...index, metadata: { ...index.metadata, labels: { [RESTING_LABEL]: "true" } } };
+          return { ...index, metadata: { ...index.metadata, labels: { [QUARANTINED_LABEL]: "true" } } };
         }),
       ],
       nodes: this.nodeIds.map((nodeId, at) => ({
@@ -155,7 +155,7 @@ export class SimulatedServers implements AsyncDisposable {
         admissions: () => [],
         dissolutions: () => [],
         ringKey: () => undefined,
-        joinKeyInForce: () => undefined,
+        activeJoinKey: () => undefined,
         isMember: (nodeId) => this.nodeIds.includes(nodeId),
         admit: (nodeId) => Promise.resolve(void this.nodeIds.push(nodeId)),
         revoke: noop,
@@ -163,11 +163,11 @@ export class SimulatedServers implements AsyncDisposable {
         publish: noop,
       },
       settings,
-      otherClusters: { heard: () => [], tell: noop, dissolve: noop },
+      otherClusters: { discovered: () => [], announce: noop, dissolve: noop },
       patience: 1,
       autopilot: {
         policy: () => autopilotPolicy(settings.current, 1),
-        heedsZones: () => true,
+        isZoneAware: () => true,
         etcdMembers: () =>
           Promise.resolve(
             this.servers.map((id) => ({

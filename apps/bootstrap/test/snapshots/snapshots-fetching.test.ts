@@ -6,7 +6,7 @@ import { describeError, seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { PeerApiError, type PeerHandler } from "../../src/peer-api/protocol.ts";
 import { fetchSnapshot, listSnapshots, snapshotSource } from "../../src/snapshots/fetching.ts";
-import { openFile, sealFile, snapshotKey, verifyFile } from "../../src/snapshots/sealed-file.ts";
+import { decryptFile, encryptFile, snapshotKey, verifyFile } from "../../src/snapshots/encrypted-file.ts";
 import { SnapshotStore } from "../../src/snapshots/store.ts";
 
 const NOW = Date.UTC(2026, 10, 21, 12, 30);
@@ -77,7 +77,7 @@ describe("fetching a snapshot from other nodes", () => {
     );
   };
   const expectComplete = async (): Promise<void> => {
-    await openFile(target(), at("opened"), key);
+    await decryptFile(target(), at("opened"), key);
     expect((await readFile(at("opened"))).equals(content)).to.equal(true);
     expect((await stat(target())).mode & 0o777).to.equal(0o600);
     expect(await localFiles()).to.deep.equal(["fetched.snapshot"]);
@@ -133,7 +133,7 @@ describe("fetching a snapshot from other nodes", () => {
     await copyFile(replicaPath(2), partial());
     await fetch();
     expect(requests).to.deep.equal(["2 snapshot-read"]);
-    await openFile(target(), at("opened"), key);
+    await decryptFile(target(), at("opened"), key);
   });
 
   const leftovers: readonly [string, (original: Buffer) => Buffer][] = [
@@ -166,7 +166,7 @@ describe("fetching a snapshot from other nodes", () => {
 
   it("uses the next node if the first node's replica belongs to another cluster", async () => {
     await writeFile(at("clear"), content);
-    await sealFile(at("clear"), replicaPath(2), snapshotKey(new Uint8Array(32), "decaf"), seededRng(9));
+    await encryptFile(at("clear"), replicaPath(2), snapshotKey(new Uint8Array(32), "decaf"), seededRng(9));
     await fetch();
     await expectComplete();
   });

@@ -5,16 +5,16 @@ import type { NodeId } from "@cluster-os/identity";
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { PeerApiError } from "../../src/peer-api/protocol.ts";
-import { sendSnapshot, snapshotReceiver } from "../../src/snapshots/copies.ts";
-import { SnapshotPieces } from "../../src/snapshots/pieces.ts";
+import { sendSnapshot, snapshotReceiver } from "../../src/snapshots/replication.ts";
+import { SnapshotAssembler } from "../../src/snapshots/assembler.ts";
 import {
   chooseHolders,
   isSnapshotDue,
   snapshotName,
-  superfluous,
+  snapshotsToPrune,
   timeOfName,
 } from "../../src/snapshots/plan.ts";
-import { openFile, sealFile, snapshotKey } from "../../src/snapshots/sealed-file.ts";
+import { decryptFile, encryptFile, snapshotKey } from "../../src/snapshots/encrypted-file.ts";
 import { Snapshots } from "../../src/snapshots/snapshots.ts";
 import { SnapshotStore } from "../../src/snapshots/store.ts";
 
@@ -40,13 +40,13 @@ describe("the snapshot plan", () => {
   it("keeps the eight newest, and the last of each of seven days", () => {
     const hours = Array.from({ length: 24 * 10 }, (_, hour) => hour * HOUR);
     const all = snapshotsAged(...hours);
-    const gone = new Set(superfluous(all, NOW));
+    const gone = new Set(snapshotsToPrune(all, NOW));
     const left = all.filter((one) => !gone.has(one)).map(({ takenAt }) => (NOW - takenAt) / HOUR);
     expect(left).to.deep.equal([0, 1, 2, 3, 4, 5, 6, 7, 13, 37, 61, 85, 109, 133, 157]);
   });
 
   it("never deletes the newest, however old", () => {
-    expect(superfluous(snapshotsAged(400 * DAY, 500 * DAY), NOW)).to.deep.equal([]);
+    expect(snapshotsToPrune(snapshotsAged(400 * DAY, 500 * DAY), NOW)).to.deep.equal([]);
   });
 
   it("places replicas on servers first, then on the lowest index", () => {
@@ -78,17 +78,17 @@ describe("snapshots on disk", () => {
 
   it("are encrypted, readable by root only, and decrypt to the original", async () => {
     await writeFile(at("clear"), content);
-    await sealFile(at("clear"), at("sealed"), key, seededRng(1));
+    await encryptFile(at("clear"), at("sealed"), key, seededRng(1));
     expect((await stat(at("sealed"))).mode & 0o777).to.equal(0o600);
     expect((await readFile(at("sealed"))).includes(content.subarray(0, 64))).to.equal(false);
-    await openFile(at("sealed"), at("opened"), key);
+    await decryptFile(at("sealed"), at("opened"), key);
     expect((await readFile(at("opened"))).equals(content)).to.equal(true);
     expect((await stat(at("opened"))).mode & 0o777).to.equal(0o600);
   });
 
   it("do not decrypt if a bit is flipped, the file is truncated, or the key is another cluster's", async () => {
     await writeFile(at("clear"), content);
-    await sealFile(at("clear"), at("sealed"), key, seededRng(1));
+    await encryptFile(at("clear"), at("sealed"), key, seededRng(1));
     const sealed = await readFile(at("sealed"));
     const broken: Record<string, Buffer> = {
       flipped: Buffer.from(sealed.map((byte, position) => (position === 5_000 ? byte ^ 1 : byte))),
@@ -98,13 +98,13 @@ describe("snapshots on disk", () => {
     };
     for (const [name, bytes] of Object.entries(broken)) {
       await writeFile(at(name), bytes);
-      expect(await failure(openFile(at(name), at("opened"), key)), name).to.have.property(
+      expect(await failure(decryptFile(at(name), at("opened"), key)), name).to.have.property(
         "name",
         "SnapshotError",
       );
     }
     const foreign = snapshotKey(new Uint8Array(32).fill(1), "decaf");
-    expect(await failure(openFile(at("sealed"), at("opened"), foreign))).to.be.instanceOf(Error);
+    expect(await failure(decryptFile(at("sealed"), at("opened"), foreign))).to.be.instanceOf(Error);
     expect(await readdir(directory)).to.not.include("opened");
   });
 
@@ -128,7 +128,7 @@ describe("snapshots on disk", () => {
     beforeEach(async () => {
       received = [];
       receive = snapshotReceiver({
-        pieces: new SnapshotPieces(path),
+        pieces: new SnapshotAssembler(path),
         isServer: (nodeId) => nodeId === SERVER,
         onReceived: (name) => Promise.resolve(void received.push(name)),
       });

@@ -29,7 +29,7 @@ describe("the package of an upgrade", () => {
         return handler("ed25519:b" as NodeId, body, signal);
       },
     };
-    const store = new PackageStore({ folder: join(directory, name), peers, signal: () => signal });
+    const store = new PackageStore({ directory: join(directory, name), peers, signal: () => signal });
     stores.set(name, store);
     return store;
   };
@@ -51,8 +51,8 @@ describe("the package of an upgrade", () => {
   it("is stored under its SHA-256, and older packages stay until they are pruned", async () => {
     const store = storeOf("a");
     await writeFile(join(directory, "older.deb"), "older");
-    await store.take(join(directory, "older.deb"));
-    expect(await store.take(packageFile())).to.equal(sha256);
+    await store.add(join(directory, "older.deb"));
+    expect(await store.add(packageFile())).to.equal(sha256);
     expect(await readdir(join(directory, "a"))).to.have.length(2);
     await store.keepOnly(sha256);
     expect(await readdir(join(directory, "a"))).to.deep.equal([`${sha256}.deb`]);
@@ -61,7 +61,7 @@ describe("the package of an upgrade", () => {
 
   it("is fetched once, in chunks, from a node that has it", async () => {
     const [first, second] = [storeOf("a"), storeOf("b")];
-    await first.take(packageFile());
+    await first.add(packageFile());
     const path = await second.get(sha256, [holder("nobody"), holder("a")]);
     expect((await readFile(path)).equals(content)).to.equal(true);
     expect(chunks).to.equal(4);
@@ -71,7 +71,7 @@ describe("the package of an upgrade", () => {
 
   it("resumes an interrupted download", async () => {
     const [first, second] = [storeOf("a"), storeOf("b")];
-    await first.take(packageFile());
+    await first.add(packageFile());
     chunksLeft = 2;
     expect(await failure(second.get(sha256, [holder("a")]))).to.include("a: connection lost");
     chunksLeft = 1;
@@ -80,7 +80,7 @@ describe("the package of an upgrade", () => {
 
   it("is rejected from a node that serves a different file", async () => {
     const [first, second] = [storeOf("a"), storeOf("b")];
-    await first.take(packageFile());
+    await first.add(packageFile());
     await writeFile(
       first.path(sha256),
       content.map((byte) => byte ^ 1),
@@ -93,7 +93,7 @@ describe("the package of an upgrade", () => {
 
   it("is fetched again if the local file is damaged", async () => {
     const [first, second] = [storeOf("a"), storeOf("b")];
-    await first.take(packageFile());
+    await first.add(packageFile());
     await second.get(sha256, [holder("a")]);
     await writeFile(second.path(sha256), "damaged");
     await second.get(sha256, [holder("a")]);

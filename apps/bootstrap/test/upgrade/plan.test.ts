@@ -32,7 +32,7 @@ function nodeAt(rank: number, change: Partial<UpgradeNode> = {}): UpgradeNode {
 
 function observed(nodes: readonly UpgradeNode[], change: Partial<UpgradeObserved> = {}): UpgradeObserved {
   const self = nodeAt(1).nodeId;
-  return { wish: { version: NEW }, nodes, self, unwell: undefined, pause: undefined, ...change };
+  return { desired: { version: NEW }, nodes, self, healthProblem: undefined, pause: undefined, ...change };
 }
 
 function describeStep(step: UpgradeStep): string {
@@ -69,15 +69,15 @@ describe("the next step of an upgrade", () => {
   const withHalfUpgraded = (...ranks: readonly number[]): readonly UpgradeNode[] =>
     fiveWith(...ranks.map((rank) => halfUpgraded(rank)));
   const inProgress = (machine: string, part: "control-plane" | "kubelet" = "control-plane") => ({
-    wish: { version: NEW, machine, part },
+    desired: { version: NEW, machine, part },
   });
   const table: readonly (readonly [string, UpgradeObserved, string])[] = [
-    ["no upgrade was requested", observed(five, { wish: undefined }), "none"],
+    ["no upgrade was requested", observed(five, { desired: undefined }), "none"],
     [
       "a node in mid-upgrade continues before any package is installed, although the upgrade has made it not Ready",
       observed(fiveWith(nodeAt(2, { isReady: false }), nodeAt(5, { hasPackage: false })), {
         ...inProgress("n-2"),
-        unwell: "the API server of n-2 is not responding",
+        healthProblem: "the API server of n-2 is not responding",
       }),
       "control-plane of n-2",
     ],
@@ -96,7 +96,7 @@ describe("the next step of an upgrade", () => {
     [
       "the package is installed even if etcd is unhealthy or autopilot is paused",
       observed(fiveWith(nodeAt(5, { hasPackage: false })), {
-        unwell: "etcd is not responding",
+        healthProblem: "etcd is not responding",
         pause: "by hand",
       }),
       "install n-5",
@@ -128,17 +128,17 @@ describe("the next step of an upgrade", () => {
     ],
     [
       "no step starts while etcd is unhealthy",
-      observed(five, { unwell: "etcd is not responding" }),
+      observed(five, { healthProblem: "etcd is not responding" }),
       "wait: etcd is not responding",
     ],
     [
       "a started step continues",
-      observed(five, { ...inProgress("n-3"), unwell: "etcd is not responding", pause: "by hand" }),
+      observed(five, { ...inProgress("n-3"), healthProblem: "etcd is not responding", pause: "by hand" }),
       "control-plane of n-3",
     ],
     [
       "the next step on the same node waits for a healthy etcd again",
-      observed(withHalfUpgraded(1, 2, 3), { ...inProgress("n-2"), unwell: "etcd is not responding" }),
+      observed(withHalfUpgraded(1, 2, 3), { ...inProgress("n-2"), healthProblem: "etcd is not responding" }),
       "wait: etcd is not responding",
     ],
     [
@@ -175,7 +175,7 @@ describe("the next step of an upgrade", () => {
     ["paused", observed(five, { pause: "by hand" }), "wait: autopilot is paused: by hand"],
     [
       "stopped",
-      observed(five, { wish: { version: NEW, problem: "n-2: no space" } }),
+      observed(five, { desired: { version: NEW, problem: "n-2: no space" } }),
       "stopped: n-2: no space",
     ],
   ];
@@ -205,10 +205,10 @@ class Cluster {
       ({ role, isAlive, isReady }) => role === "server" && !(isAlive && isReady),
     );
     return planUpgrade({
-      wish: { version: NEW, ...this.#current },
+      desired: { version: NEW, ...this.#current },
       nodes: this.nodes,
       self: leader.nodeId,
-      unwell: unhealthy && `${unhealthy.name} is unhealthy`,
+      healthProblem: unhealthy && `${unhealthy.name} is unhealthy`,
       pause: undefined,
     });
   }

@@ -4,11 +4,11 @@ import type { NodeId } from "@cluster-os/identity";
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { Rollout, type ClusterNode } from "../../src/upgrade/rollout.ts";
-import type { StoredWish } from "../../src/upgrade/wish-object.ts";
+import type { StoredUpgrade } from "../../src/upgrade/upgrade-object.ts";
 
 const { signal } = new AbortController();
 const NEW = "v1.35.4";
-const DESIRED: StoredWish = { version: NEW, sha256: "0".repeat(64), from: "n-1", ask: "today" };
+const DESIRED: StoredUpgrade = { version: NEW, sha256: "0".repeat(64), from: "n-1", ask: "today" };
 
 function nodeAt(rank: number): ClusterNode {
   const [role, nodeId] = [rank <= 2 ? "server" : "worker", `ed25519:${rank}` as NodeId] as const;
@@ -17,7 +17,7 @@ function nodeAt(rank: number): ClusterNode {
 
 describe("the leader of a Kubernetes upgrade", () => {
   let nodes: ClusterNode[];
-  let stored: StoredWish | undefined;
+  let stored: StoredUpgrade | undefined;
   let hasConflict: boolean;
   let controlPlaneProblem: string | undefined;
   /** Overrides the nodes' responses. By default each node completes an order immediately. */
@@ -27,7 +27,7 @@ describe("the leader of a Kubernetes upgrade", () => {
   let now: number;
   const store = {
     read: () => Promise.resolve(stored),
-    note: async (desired: StoredWish) => {
+    note: async (desired: StoredUpgrade) => {
       if (!hasConflict) stored = desired;
       return !hasConflict;
     },
@@ -40,7 +40,7 @@ describe("the leader of a Kubernetes upgrade", () => {
     new Rollout({
       self: nodeAt(rank).nodeId,
       nodes: () => Promise.resolve(nodes),
-      unwell: () => Promise.resolve(controlPlaneProblem),
+      healthProblem: () => Promise.resolve(controlPlaneProblem),
       pause: () => undefined,
       order: (to, { part, holders }) => {
         orders.push(`${part} of ${to.name} from ${holders.join(" ")}`);

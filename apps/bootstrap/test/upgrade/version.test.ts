@@ -1,7 +1,7 @@
 import { compareVersions } from "@cluster-os/kubernetes";
 import { expect } from "chai";
 import fc from "fast-check";
-import { refuseVersion } from "../../src/upgrade/version.ts";
+import { upgradeVersionProblem } from "../../src/upgrade/version.ts";
 
 describe("Kubernetes versions", () => {
   const version = fc
@@ -43,7 +43,7 @@ describe("Kubernetes versions", () => {
   for (const [wanted, present, reason] of table) {
     it(`${present.join(" and ")} to ${wanted}: ${reason ?? "allowed"}`, () => {
       const nodes = present.map((version, index) => ({ name: `n-${index + 1}`, version }));
-      const rejection = refuseVersion(wanted, nodes);
+      const rejection = upgradeVersionProblem(wanted, nodes);
       if (reason === undefined) expect(rejection).to.equal(undefined);
       else expect(rejection).to.include(reason);
     });

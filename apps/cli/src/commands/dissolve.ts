@@ -1,4 +1,4 @@
-import { GIVEN_UP_ANNOTATION, MERGER_OBJECT, NAMESPACE } from "@cluster-os/api";
+import { ABANDONED_ANNOTATION, MERGER_OBJECT, NAMESPACE } from "@cluster-os/api";
 import { ApiOutageError } from "../api-outage.ts";
 import { parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
@@ -60,7 +60,7 @@ async function abandon(server: Machine, clusterId: string, context: Context): Pr
   const [seen] = await observe([server]);
   if (seen?.status === undefined) throw new ApiOutageError(seen?.statusError ?? `${server.name} is off`);
   if (seen.status.clusterId !== clusterId) return 0;
-  const change = `${GIVEN_UP_ANNOTATION}=by-hand`;
+  const change = `${ABANDONED_ANNOTATION}=by-hand`;
   const words = [`--namespace=${NAMESPACE}`, "annotate", "--overwrite", "configmap", MERGER_OBJECT, change];
   return relay(await tryKubectl(server, words), context);
 }

@@ -4,7 +4,7 @@ import type { Command, Context } from "../command.ts";
 import { advise } from "../doctor/advice.ts";
 import { diagnose } from "../doctor/diagnose.ts";
 import { finding } from "../doctor/catalogue.ts";
-import type { MachineFacts } from "../doctor/facts.ts";
+import type { HostFacts } from "../doctor/facts.ts";
 import { gatherFacts, unread } from "../doctor/gather.ts";
 import { renderReport } from "../doctor/render.ts";
 import { findLabMachine, findSite } from "../site.ts";
@@ -46,15 +46,15 @@ async function choose(word: string | undefined, context: Context): Promise<reado
 }
 
 /** Returns undefined for a machine that is powered off. */
-async function gather(machine: Machine, { clock, pollMs }: Context): Promise<MachineFacts | undefined> {
+async function gather(machine: Machine, { clock, pollMs }: Context): Promise<HostFacts | undefined> {
   if (!(await machine.isRunning())) return undefined;
   return gatherFacts(machine, { nowMs: clock.wallTime(), retryMs: 3 * pollMs });
 }
 
 function report(
   machine: string,
-  facts: MachineFacts | undefined,
-  all: readonly MachineFacts[],
+  facts: HostFacts | undefined,
+  all: readonly HostFacts[],
 ): DoctorReport[number] {
   if (!facts) return { machine, findings: [finding("machine-off", `${machine} is off`)], unread: [] };
   const others = all.filter((other) => other !== facts);

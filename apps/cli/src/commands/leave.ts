@@ -4,7 +4,7 @@ import { parseWords } from "../arguments.ts";
 import type { Command, Context } from "../command.ts";
 import { openProgress } from "../output/progress.ts";
 import { findMachine } from "../site.ts";
-import { requireOtherCopies } from "../storage/guards.ts";
+import { requireOtherReplicas } from "../storage/guards.ts";
 import type { LocalApi, Machine } from "../machines.ts";
 
 export const leave: Command = {
@@ -28,7 +28,7 @@ export const leave: Command = {
     );
     const machine = await findMachine(positionals[0], context);
     const api = await machine.api();
-    await requireOtherCopies(machine, context);
+    await requireOtherReplicas(machine, context);
     if (values.anyway === true) warnOfSingleVoter(await api.status(), context);
     const finished = new AbortController();
     const progressTask = showProgress(machine, context, finished.signal);

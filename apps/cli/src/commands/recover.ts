@@ -1,4 +1,4 @@
-import type { RecoverAnswer } from "@cluster-os/api";
+import type { RecoverResponse } from "@cluster-os/api";
 import { parseWords } from "../arguments.ts";
 import type { Command, Context } from "../command.ts";
 import { findMachine } from "../site.ts";
@@ -32,7 +32,7 @@ export const recover: Command = {
   },
 };
 
-function describe(response: RecoverAnswer, { program }: Context) {
+function describe(response: RecoverResponse, { program }: Context) {
   const { state, refusal, source, takenAtMs, holders, lost, isDone } = response;
   if (refusal !== undefined) return [`${state}.`, `Cannot recover: ${refusal}`];
   const when = takenAtMs === undefined ? "" : ` of ${new Date(takenAtMs).toISOString()}`;

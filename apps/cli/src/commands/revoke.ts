@@ -1,4 +1,4 @@
-import type { RevokeAnswer } from "@cluster-os/api";
+import type { RevokeResponse } from "@cluster-os/api";
 import { parseFormat, parseWords } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import { findNode, waitForServer } from "../site.ts";
@@ -30,7 +30,7 @@ export const revoke: Command = {
   },
 };
 
-function describe({ name, wasServer, retiredJoinKeys }: RevokeAnswer): string {
+function describe({ name, wasServer, retiredJoinKeys }: RevokeResponse): string {
   const lines = [`${name} is revoked: it is out of the mesh, and its key is never admitted again`];
   if (retiredJoinKeys.length > 0) {
     lines.push("its join key is retired: new nodes with that key must wait for approval");

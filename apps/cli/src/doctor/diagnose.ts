@@ -6,17 +6,17 @@ import { checkClock } from "./checks/clock.ts";
 import { checkConnections } from "./checks/connections.ts";
 import { checkEnvironments } from "./checks/environments.ts";
 import { checkJupyter } from "./checks/jupyter.ts";
-import { checkKernel, checkResources } from "./checks/machine.ts";
+import { checkKernel, checkResources } from "./checks/host.ts";
 import { checkDiscovery, checkLinks, checkMembers, checkMesh, checkPaths } from "./checks/network.ts";
 import { checkProblems } from "./checks/problems.ts";
 import { checkSlurmHealth } from "./checks/slurm-health.ts";
 import { checkStorage } from "./checks/storage.ts";
 import { checkUnits } from "./checks/units.ts";
 import { checkAccounts } from "./checks/users.ts";
-import type { MachineFacts } from "./facts.ts";
+import type { HostFacts } from "./facts.ts";
 
 /** Ordered from the lowest layer up, because an earlier finding often causes the later ones. */
-const CHECKS: readonly ((facts: MachineFacts, others: readonly MachineFacts[]) => readonly Finding[])[] = [
+const CHECKS: readonly ((facts: HostFacts, others: readonly HostFacts[]) => readonly Finding[])[] = [
   checkKernel,
   checkResources,
   checkLinks,
@@ -43,7 +43,7 @@ const CHECKS: readonly ((facts: MachineFacts, others: readonly MachineFacts[]) =
  * Returns the findings of one node: errors before warnings, causes before effects. `others` are the facts of the other
  * nodes, which only a lab host can gather.
  */
-export function diagnose(facts: MachineFacts, others: readonly MachineFacts[] = []): readonly Finding[] {
+export function diagnose(facts: HostFacts, others: readonly HostFacts[] = []): readonly Finding[] {
   const findings = CHECKS.flatMap((check) => check(facts, others));
   return [
     ...findings.filter(({ severity }) => severity === "error"),

@@ -9,7 +9,7 @@ import type {
   StorageNodeStatus,
 } from "@cluster-os/api";
 import type { EnvironmentFacts } from "../environments/read.ts";
-import type { PathCarries } from "@cluster-os/mesh";
+import type { PathProbeResult } from "@cluster-os/mesh";
 import type { ClockObserved } from "@cluster-os/time";
 import type { Flow, FlowPath, LanPorts } from "./firewall/flows.ts";
 
@@ -55,7 +55,7 @@ export interface PathFacts {
   /** The mesh interface's MTU, including the IP header. */
   readonly bytes: number;
   /** Whether packets of that size got a reply, or only small ones, or none. */
-  readonly carries: PathCarries;
+  readonly carries: PathProbeResult;
 }
 
 /** The result of one TCP connection attempt. `refused` is a TCP reset, which proves that the path is open. */
@@ -110,7 +110,7 @@ export interface StorageFacts {
  * The inputs for the diagnosis of one node. An undefined field could not be read. That is not a finding, but
  * the report lists it.
  */
-export interface MachineFacts {
+export interface HostFacts {
   readonly status: NodeStatus | undefined;
   /** Why the status could not be read. */
   readonly statusError: string | undefined;

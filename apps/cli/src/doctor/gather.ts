@@ -6,7 +6,7 @@ import { KUBELET_KUBECONFIG } from "../kubectl.ts";
 import type { Machine } from "../machines.ts";
 import { isMember } from "../best-informed.ts";
 import { UNITS } from "./checks/units.ts";
-import type { CertificateFacts, MachineFacts, UnitFacts } from "./facts.ts";
+import type { CertificateFacts, HostFacts, UnitFacts } from "./facts.ts";
 import { parseControllers, parseDisks, parseInterfaces, parseMemory, parseUnits } from "./parse.ts";
 import { gatherNeighbours } from "./neighbours.ts";
 import { gatherPaths } from "./paths.ts";
@@ -40,10 +40,7 @@ export interface GatherOptions {
 /**
  * Gathers the facts of a running node from its local API, the kernel's files, systemd and Kubernetes' files.
  */
-export async function gatherFacts(
-  machine: Machine,
-  { nowMs, retryMs }: GatherOptions,
-): Promise<MachineFacts> {
+export async function gatherFacts(machine: Machine, { nowMs, retryMs }: GatherOptions): Promise<HostFacts> {
   const read = (...argv: readonly string[]) => readFrom(machine, argv);
   // This runs first and alone, because the load of the other commands could make bootstrap time out.
   const bootstrap = await retryUnhealthy(
@@ -89,7 +86,7 @@ export async function gatherFacts(
 }
 
 /** Lists the facts that could not be read, for the report. */
-export function unread(facts: MachineFacts): readonly string[] {
+export function unread(facts: HostFacts): readonly string[] {
   const wanted = ["units", "interfaces", "memory", "disks", "kernel"] as const;
   const { status, packetFilter, connections } = facts;
   const hasPeers = status !== undefined && isMember(status) && (status.mesh?.peers.length ?? 0) > 0;
@@ -104,7 +101,7 @@ export function unread(facts: MachineFacts): readonly string[] {
 async function queryBootstrap(
   machine: Machine,
   retryMs: number,
-): Promise<Pick<MachineFacts, "status" | "statusError" | "cluster">> {
+): Promise<Pick<HostFacts, "status" | "statusError" | "cluster">> {
   try {
     const api = await machine.api();
     const status = await api.status();
@@ -144,10 +141,7 @@ async function gatherUnits(machine: Machine): Promise<readonly UnitFacts[] | und
   );
 }
 
-async function gatherInterfaces(
-  machine: Machine,
-  used: readonly string[],
-): Promise<MachineFacts["interfaces"]> {
+async function gatherInterfaces(machine: Machine, used: readonly string[]): Promise<HostFacts["interfaces"]> {
   const [text, wirelessList] = await Promise.all([
     readFrom(machine, ["ip", "-json", "-details", "address"]),
     // The kernel's list of wireless interfaces. Its first two lines are headings.
@@ -157,7 +151,7 @@ async function gatherInterfaces(
   return text === undefined ? undefined : parseInterfaces(text, { wireless, used });
 }
 
-async function gatherKernel(machine: Machine): Promise<MachineFacts["kernel"]> {
+async function gatherKernel(machine: Machine): Promise<HostFacts["kernel"]> {
   const [filesystems, v1, v2, there] = await Promise.all([
     readFrom(machine, ["cat", "/proc/filesystems"]),
     readFrom(machine, ["cat", "/proc/cgroups"]),
@@ -175,7 +169,7 @@ async function gatherKernel(machine: Machine): Promise<MachineFacts["kernel"]> {
   };
 }
 
-async function gatherClock(machine: Machine): Promise<MachineFacts["clock"]> {
+async function gatherClock(machine: Machine): Promise<HostFacts["clock"]> {
   const [tracking, first] = await Promise.all([
     readFrom(machine, ["chronyc", "-n", "-c", "tracking"], true),
     readFrom(machine, ["cat", "/proc/1/status"]),
@@ -203,7 +197,7 @@ export function parseCertificate(path: string, pem: string): readonly Certificat
   return [{ path, validFrom: Date.parse(validFrom), validTo: Date.parse(validTo) }];
 }
 
-async function queryApi(machine: Machine, retryMs: number): Promise<MachineFacts["api"]> {
+async function queryApi(machine: Machine, retryMs: number): Promise<HostFacts["api"]> {
   if ((await readFrom(machine, ["ls", KUBELET_KUBECONFIG])) === undefined) return undefined;
   const argv = [
     "kubectl",

@@ -1,5 +1,5 @@
-import { placeOf, type BridgeFacts } from "@cluster-os/mesh";
-import type { DiskFacts, InterfaceFacts, MachineFacts, UnitFacts } from "./facts.ts";
+import { linkScopeOf, type BridgeFacts } from "@cluster-os/mesh";
+import type { DiskFacts, InterfaceFacts, HostFacts, UnitFacts } from "./facts.ts";
 
 /** Reads `systemctl show --property=Id,LoadState,ActiveState,SubState,Result UNIT...`: a paragraph per unit. */
 export function parseUnits(text: string): readonly UnitFacts[] {
@@ -36,7 +36,9 @@ export function parseInterfaces(
 ): readonly InterfaceFacts[] {
   const links = JSON.parse(text) as readonly IpAddressEntry[];
   return links
-    .filter((link) => used.includes(link.ifname) || placeOf(link.ifname, bridgeOf(link, links)) === "network")
+    .filter(
+      (link) => used.includes(link.ifname) || linkScopeOf(link.ifname, bridgeOf(link, links)) === "network",
+    )
     .map(({ ifname, flags, addr_info: addresses = [] }) => ({
       name: ifname,
       isUp: flags.includes("UP"),
@@ -59,7 +61,7 @@ function bridgeOf(link: IpAddressEntry, links: readonly IpAddressEntry[]): Bridg
 }
 
 /** Reads /proc/meminfo. */
-export function parseMemory(text: string): MachineFacts["memory"] {
+export function parseMemory(text: string): HostFacts["memory"] {
   const kib = (name: string): number => Number(new RegExp(`^${name}:\\s+(\\d+) kB$`, "m").exec(text)?.[1]);
   const [totalBytes, availableBytes] = [kib("MemTotal") * 1024, kib("MemAvailable") * 1024];
   return Number.isNaN(totalBytes) || Number.isNaN(availableBytes)

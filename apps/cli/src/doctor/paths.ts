@@ -1,5 +1,5 @@
 import type { MeshStatus } from "@cluster-os/api";
-import { lookAtPath, type Ping } from "@cluster-os/mesh";
+import { probePath, type Ping } from "@cluster-os/mesh";
 import type { Machine } from "../machines.ts";
 import type { PathFacts } from "./facts.ts";
 
@@ -26,7 +26,7 @@ export async function gatherPaths(
       live.map(async ({ name, address }) => ({
         peer: name,
         bytes,
-        carries: await lookAtPath(pingFrom, address, bytes),
+        carries: await probePath(pingFrom, address, bytes),
       })),
     );
   } catch {

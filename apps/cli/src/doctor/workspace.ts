@@ -17,10 +17,10 @@ import { readJupyterHub } from "../jupyter/read.ts";
 import type { Machine } from "../machines.ts";
 import { hasStorage, readFilesystem, readReport } from "../storage/read.ts";
 import { gpusOf } from "./checks/gpus.ts";
-import type { MachineFacts } from "./facts.ts";
+import type { HostFacts } from "./facts.ts";
 
 type WorkspaceFacts = Pick<
-  MachineFacts,
+  HostFacts,
   | "storage"
   | "environments"
   | "accountProblems"
@@ -45,7 +45,7 @@ export async function gatherWorkspace(
   return { storage, environments, ...ofCluster };
 }
 
-async function gatherStorage(machine: Machine, role: string | undefined): Promise<MachineFacts["storage"]> {
+async function gatherStorage(machine: Machine, role: string | undefined): Promise<HostFacts["storage"]> {
   if (!(await hasStorage(machine))) return undefined;
   const [report, filesystem] = await Promise.all([
     readReport(machine),

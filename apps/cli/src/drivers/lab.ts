@@ -10,7 +10,7 @@ import {
   labOptionsFrom,
   machineSizeFrom,
   type Machine as RealMachine,
-  type Place,
+  type MachineResource,
 } from "@cluster-os/lab";
 import { describeError } from "@cluster-os/std";
 import { CommandError } from "../command.ts";
@@ -120,7 +120,7 @@ class RealLabMachine implements LabMachine {
     return (await this.#machine.status()).fault;
   }
 
-  places(): Promise<readonly Place[]> {
+  places(): Promise<readonly MachineResource[]> {
     return this.#machine.places();
   }
 

@@ -1,5 +1,5 @@
 /** Checks that taking a node out harms neither the availability of the shared file system nor its data. */
-import { mayLeave, mayStop, type StorageVerdict } from "@cluster-os/api";
+import { mayLeave, mayStop, type StorageDecision } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "../command.ts";
 import { findServer } from "../kubectl.ts";
@@ -33,7 +33,7 @@ export class StopGuard {
   async waitUntilSafe(onWait: (what: string) => void): Promise<void> {
     const { program } = this.#context;
     // The API may be briefly unavailable after a server was demoted.
-    const check = (): Promise<StorageVerdict> =>
+    const check = (): Promise<StorageDecision> =>
       this.#decide().catch((error: unknown) => {
         if (!(error instanceof CommandError)) throw error;
         return { verdict: "wait", reason: error.message.split("\n", 1).join("") };
@@ -47,7 +47,7 @@ export class StopGuard {
     });
   }
 
-  async #decide(): Promise<StorageVerdict> {
+  async #decide(): Promise<StorageDecision> {
     const context = this.#context;
     const server = await findServer((await findSite(context)).machines, context);
     return mayStop(await readFilesystem(server, "server"), this.#node, context.clock.wallTime());
@@ -64,7 +64,7 @@ export class StopGuard {
 }
 
 /** Throws unless the node can leave without a loss of shared files. */
-export async function requireOtherCopies(machine: Machine, context: Context): Promise<void> {
+export async function requireOtherReplicas(machine: Machine, context: Context): Promise<void> {
   if (!(await hasStorage(machine))) return;
   const report = await readReport(machine);
   if (report !== undefined && report.osd === undefined && report.monitor === undefined && !report.fsid)
@@ -73,7 +73,7 @@ export async function requireOtherCopies(machine: Machine, context: Context): Pr
   const status = (await observe([machine]))[0]?.status;
   // Without a running cluster to leave, bootstrap gives the better explanation.
   if (status?.clusterId === undefined) return;
-  const check = async (): Promise<StorageVerdict> => {
+  const check = async (): Promise<StorageDecision> => {
     const filesystem = await waitForApi(context, () => readFilesystem(machine, status.role)).catch(
       (cause: unknown) => {
         if (!(cause instanceof CommandError)) throw cause;
@@ -98,10 +98,10 @@ export async function requireOtherCopies(machine: Machine, context: Context): Pr
 
 /** Polls until the verdict is no longer `wait`, or the time is up. */
 async function settle(
-  check: () => Promise<StorageVerdict>,
+  check: () => Promise<StorageDecision>,
   { timeoutMs, onWait }: { readonly timeoutMs: number; readonly onWait: (what: string) => void },
   { clock, pollMs }: Context,
-): Promise<StorageVerdict> {
+): Promise<StorageDecision> {
   const deadline = clock.now() + timeoutMs;
   let reported: string | undefined;
   for (;;) {

@@ -56,11 +56,11 @@ async function write(
   const previous = findCondition(before, type);
   if (!assignment && !previous) return;
   const conditions = assignment
-    ? setCondition(before, { type, ...assignment.verdict, observedGeneration: 0 }, nowIso())
+    ? setCondition(before, { type, ...assignment.condition, observedGeneration: 0 }, nowIso())
     : before.filter((condition) => condition !== previous);
   const ports = spec.ports?.map(({ port, protocol }) => ({ port, protocol }));
   const ingress = (assignment?.addresses ?? []).map((ip) => ({ ip, ipMode: "VIP", ports }));
-  const isNewResult = previous?.message !== assignment?.verdict.message;
+  const isNewResult = previous?.message !== assignment?.condition.message;
   if (!isNewResult && isDeepStrictEqual(ingress, present)) return;
   // The resource version makes the write fail if the ports changed after they were checked.
   const patch = {
@@ -73,7 +73,7 @@ async function write(
     signal,
   });
   if (!assignment || !isNewResult) return;
-  const { reason, message: note } = assignment.verdict;
+  const { reason, message: note } = assignment.condition;
   events.record(service, {
     type: ingress.length > 0 ? "Normal" : "Warning",
     reason,

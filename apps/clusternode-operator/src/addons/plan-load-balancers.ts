@@ -10,7 +10,7 @@ import {
 } from "@cluster-os/api";
 import { keyOf, type KubeObject, type Node } from "@cluster-os/kube";
 import { isNodeReady } from "../plan/kubernetes-node.ts";
-import type { Verdict } from "../plan/verdict.ts";
+import type { ConditionResult } from "../plan/condition-result.ts";
 
 /** kube-proxy writes a rule for each address and port on every node. */
 const MAX_ADDRESSES = 32;
@@ -26,7 +26,7 @@ export interface Service extends KubeObject {
 }
 
 export interface Assignment {
-  readonly verdict: Verdict;
+  readonly condition: ConditionResult;
   readonly addresses: readonly string[];
 }
 
@@ -65,7 +65,7 @@ export function planLoadBalancers({
   for (const service of candidates) {
     const rejection = rejectionOf(service, reserved, owners);
     if (rejection) {
-      plan.set(service, { verdict: rejection, addresses: [] });
+      plan.set(service, { condition: rejection, addresses: [] });
       continue;
     }
     for (const port of portsOf(service)) owners.set(port, service);
@@ -74,12 +74,12 @@ export function planLoadBalancers({
       ({ node }) => isNodeReady(node) && (only?.includes(node.metadata.name) ?? true),
     );
     const addresses = [...new Set(serving.flatMap((lan) => lan.addresses))].slice(0, MAX_ADDRESSES);
-    plan.set(service, { addresses, verdict: resultOf(service, addresses) });
+    plan.set(service, { addresses, condition: resultOf(service, addresses) });
   }
   return plan;
 }
 
-function resultOf(service: Service, addresses: readonly string[]): Verdict {
+function resultOf(service: Service, addresses: readonly string[]): ConditionResult {
   if (addresses.length > 0)
     return { status: "True", reason: "Assigned", message: `Open on the LAN: ${portsOf(service).join(", ")}` };
   const needed = service.spec.externalTrafficPolicy === "Local" ? " and a ready pod of this Service" : "";
@@ -90,7 +90,7 @@ function rejectionOf(
   service: Service,
   reserved: ReadonlyMap<string, string>,
   owners: ReadonlyMap<string, Service>,
-): Verdict | undefined {
+): ConditionResult | undefined {
   for (const port of service.spec.ports ?? []) {
     const text = formatServicePort(port);
     if (port.protocol === "SCTP")
@@ -115,7 +115,7 @@ function rejectionOf(
   );
 }
 
-function rejected(reason: string, message: string): Verdict {
+function rejected(reason: string, message: string): ConditionResult {
   return { status: "False", reason, message };
 }
 

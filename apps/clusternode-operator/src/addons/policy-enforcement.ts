@@ -1,13 +1,13 @@
 import { ClusterConfiguration, OPERATOR_NAME, POLICIES_ENFORCED_CONDITION } from "@cluster-os/api";
 import { resourceOfDefinition, RESOURCES, writeCondition } from "@cluster-os/kube";
 import { isNodeReady } from "../plan/kubernetes-node.ts";
-import type { Verdict } from "../plan/verdict.ts";
+import type { ConditionResult } from "../plan/condition-result.ts";
 import type { AddonController, Configuration } from "./context.ts";
 
 export const CONFIGURATIONS = resourceOfDefinition<Configuration>(ClusterConfiguration);
 const DAEMON_SET = "cluster-os-network-policy";
 
-const DISABLED: Verdict = {
+const DISABLED: ConditionResult = {
   status: "False",
   reason: "Disabled",
   message: `Cluster-OS does not enforce NetworkPolicies in this cluster. To turn that on, run: kubectl patch clusterconfiguration cluster --type=merge -p '{"spec":{"networkPolicies":"Enabled"}}'`,
@@ -40,7 +40,7 @@ export const policyEnforcement: AddonController = ({ client, watch, nodes, confi
   };
 };
 
-function resultOf(enforcing: number, nodes: number): Verdict {
+function resultOf(enforcing: number, nodes: number): ConditionResult {
   if (enforcing > 0 && enforcing >= nodes) return { status: "True", reason: "Enforced", message: "" };
   return {
     status: "False",

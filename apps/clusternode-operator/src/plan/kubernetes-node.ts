@@ -1,6 +1,6 @@
 import { KUBERNETES_NODE_REASONS } from "@cluster-os/api";
 import type { Node } from "@cluster-os/kube";
-import type { Verdict } from "./verdict.ts";
+import type { ConditionResult } from "./condition-result.ts";
 
 /** The part of a Node's status that shows whether it can run pods. It leaves out times, which change with each report. */
 export interface NodeHealth {
@@ -36,9 +36,9 @@ const MESSAGE_MAX = 512;
 export function kubernetesNodeProblem(
   node: Node | undefined,
   bootId: string | undefined,
-): Verdict | undefined {
+): ConditionResult | undefined {
   const { missing, notReady, stale } = KUBERNETES_NODE_REASONS;
-  const problem = (reason: string, message: string): Verdict => ({
+  const problem = (reason: string, message: string): ConditionResult => ({
     status: "False",
     reason,
     message: `${message}; if this persists, run "cluster-os doctor" on the node`,

@@ -9,7 +9,7 @@ const ROLE_PREFIX = "node-role.kubernetes.io/";
 const ROLES_LABELED_ELSEWHERE = ["server"];
 
 /** The desired labels, taints and cordon of a Kubernetes Node. */
-export interface NodeWish {
+export interface DesiredNode {
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly Taint[];
   readonly isCordoned: boolean;
@@ -36,7 +36,7 @@ interface Applied {
 }
 
 /** Derives the desired state of the Kubernetes Node from a ClusterNode's spec and current roles. */
-export function nodeWish(spec: ClusterNodeSpec | undefined, roles: readonly string[]): NodeWish {
+export function desiredNode(spec: ClusterNodeSpec | undefined, roles: readonly string[]): DesiredNode {
   const roleLabels = roles
     .filter((role) => !ROLES_LABELED_ELSEWHERE.includes(role))
     .map((role): [string, string] => [`${ROLE_PREFIX}${role}`, ""]);
@@ -56,7 +56,7 @@ export function nodeWish(spec: ClusterNodeSpec | undefined, roles: readonly stri
  * taints and a cordon that others have set. The operator does not take ownership of a value that already matches, so it does
  * not remove that value later.
  */
-export function planNodePatch(desired: NodeWish, node: Node): NodePatch | undefined {
+export function planNodePatch(desired: DesiredNode, node: Node): NodePatch | undefined {
   const applied = appliedOf(node);
   const labels = planLabels(desired.labels, node.metadata.labels ?? {}, applied.labels);
   const taints = planTaints(desired.taints, node.spec?.taints ?? [], applied.taints);
@@ -87,7 +87,7 @@ interface Part<Change> {
 }
 
 function planLabels(
-  desired: NodeWish["labels"],
+  desired: DesiredNode["labels"],
   present: Readonly<Record<string, string>>,
   own: readonly string[],
 ): Part<Record<string, string | null>> {

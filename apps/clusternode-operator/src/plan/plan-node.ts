@@ -11,11 +11,11 @@ import type { Node } from "@cluster-os/kube";
 import type { EventText, NodeAction } from "./actions.ts";
 import { environmentsLabel } from "./environments-label.ts";
 import { jupyterLabels } from "./jupyter-labels.ts";
-import { nodeWish, planNodePatch, type NodePatch } from "./node-patch.ts";
+import { desiredNode, planNodePatch, type NodePatch } from "./node-patch.ts";
 import { planReadiness } from "./readiness.ts";
 import { roleProblems } from "./roles.ts";
 import { storageLabel } from "./storage-label.ts";
-import type { Verdict } from "./verdict.ts";
+import type { ConditionResult } from "./condition-result.ts";
 
 /** The conditions that only the operator writes. */
 export const OWN_CONDITIONS: readonly string[] = ["Ready", "SpecApplied"];
@@ -44,7 +44,7 @@ export function planNode(observed: NodeObserved, nowIso: string): readonly NodeA
 /** Plans for a node that is not being deleted: applies the spec to its Node and updates its conditions. */
 function planPresent(observed: NodeObserved, nowIso: string): readonly NodeAction[] {
   const { clusterNode, node } = observed;
-  const desired = nodeWish(clusterNode.spec, clusterNode.status?.roles ?? []);
+  const desired = desiredNode(clusterNode.spec, clusterNode.status?.roles ?? []);
   const labels = {
     ...desired.labels,
     ...storageLabel(clusterNode.status?.conditions ?? [], node),
@@ -56,7 +56,7 @@ function planPresent(observed: NodeObserved, nowIso: string): readonly NodeActio
   return [...actions, ...planConditions(observed, specApplied(observed), nowIso)];
 }
 
-function specApplied({ clusterNode, node }: NodeObserved): Verdict {
+function specApplied({ clusterNode, node }: NodeObserved): ConditionResult {
   if (!node) return { status: "False", reason: "NodeMissing", message: "the Kubernetes Node does not exist" };
   const problems = roleProblems(clusterNode);
   if (problems.length > 0)
@@ -103,7 +103,11 @@ function planRemoval({ clusterNode, node }: NodeObserved): readonly NodeAction[]
 }
 
 /** Plans a write of the operator's conditions if they have changed. */
-function planConditions(observed: NodeObserved, applied: Verdict, nowIso: string): readonly NodeAction[] {
+function planConditions(
+  observed: NodeObserved,
+  applied: ConditionResult,
+  nowIso: string,
+): readonly NodeAction[] {
   const { clusterNode, heartbeat, node, bootId } = observed;
   const before = clusterNode.status?.conditions ?? [];
   const ready =

@@ -2,7 +2,7 @@ import type { Condition } from "@cluster-os/api";
 import type { Node } from "@cluster-os/kube";
 import type { Heartbeat } from "@cluster-os/reconcile";
 import { kubernetesNodeProblem } from "./kubernetes-node.ts";
-import type { Verdict } from "./verdict.ts";
+import type { ConditionResult } from "./condition-result.ts";
 
 /** The fields of a condition that readiness depends on. */
 export type ConditionView = Pick<Condition, "type" | "status"> &
@@ -26,7 +26,7 @@ const REQUIRED = ["MeshConnected", "KubernetesReady"];
  * distinguished from an unreachable one. Kubernetes' node controller does the same. A node that has left or was revoked is
  * known not to be Ready.
  */
-export function planReadiness(observed: ReadinessObserved): Verdict {
+export function planReadiness(observed: ReadinessObserved): ConditionResult {
   const member = observed.conditions.find(({ type }) => type === "Member");
   if (member?.status === "False") {
     const message = member.message ?? "the node is not a member of the cluster";

@@ -2,7 +2,7 @@
 import type { ClusterOverview, ConfigProblem, JupyterConsole, NodeStatus } from "@cluster-os/api";
 
 /** A physical network card. */
-export interface Card {
+export interface Nic {
   readonly name: string;
   readonly mac: string;
   readonly isWifi: boolean;
@@ -29,7 +29,7 @@ export interface Readiness {
 export interface Facts {
   readonly hostName: string;
   readonly bootstrap: Bootstrap;
-  readonly cards: readonly Card[];
+  readonly cards: readonly Nic[];
   /** Whether the boot is so recent that a card, a link or an address may still be on its way. */
   readonly isNetworkStarting: boolean;
   readonly wifi?: { readonly ssid: string; readonly failure?: WifiFailure };

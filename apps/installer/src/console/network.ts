@@ -1,8 +1,8 @@
 /** Explains the state of a node's network in plain words. */
-import type { Card, Facts, WifiFailure } from "./facts.ts";
+import type { Nic, Facts, WifiFailure } from "./facts.ts";
 
 /** An interface's addresses without the link-local ones, IPv4 first. */
-export function routableAddresses({ addresses }: Card): readonly string[] {
+export function routableAddresses({ addresses }: Nic): readonly string[] {
   return addresses
     .filter((address) => !/^(fe80:|169\.254\.)/i.test(address))
     .toSorted((left, right) => Number(left.includes(":")) - Number(right.includes(":")));

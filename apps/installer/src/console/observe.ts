@@ -18,7 +18,7 @@ import { LocalApiClient, LocalApiError } from "@cluster-os/api/drivers";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists, systemClock } from "@cluster-os/std/drivers";
 import { parseInstalledConfig } from "../setup/config.ts";
-import type { Bootstrap, Card, Facts, WifiFailure } from "./facts.ts";
+import type { Bootstrap, Nic, Facts, WifiFailure } from "./facts.ts";
 import { isNetworkStarting, wifiFailureOf } from "./network.ts";
 import { readClusterNode, readSharedHome, type NodeFiles } from "./readiness.ts";
 import { RescueShell } from "./rescue-shell.ts";
@@ -108,7 +108,7 @@ export class Observer {
     return { state: "stopped", ...(error !== undefined && { error }) };
   }
 
-  #cards(): readonly Card[] {
+  #cards(): readonly Nic[] {
     const addresses = networkInterfaces();
     return this.#list("sys/class/net").flatMap((name) => {
       const directory = `sys/class/net/${name}`;
@@ -126,7 +126,7 @@ export class Observer {
     });
   }
 
-  #isNetworkStarting(cards: readonly Card[], patience: number): boolean {
+  #isNetworkStarting(cards: readonly Nic[], patience: number): boolean {
     const uptime = Number.parseFloat(this.#read("proc/uptime"));
     if (Number.isNaN(uptime)) return false;
     if (cards.some(({ name }) => (Number(this.#read(`sys/class/net/${name}/flags`)) & IFF_UP) !== 0))

@@ -1,6 +1,6 @@
 /** Turns facts into the text of the status screen. */
 import { CONFIG_FILE_PATH, type NodeStatus } from "@cluster-os/api";
-import type { Card, Facts, Readiness } from "./facts.ts";
+import type { Nic, Facts, Readiness } from "./facts.ts";
 import { networkProblem, routableAddresses } from "./network.ts";
 
 export interface Entry {
@@ -89,12 +89,12 @@ function jupyterEntries({ jupyter }: Facts): readonly Entry[] {
 }
 
 function addressesOf({ cards, wifi }: Facts): readonly string[] {
-  const describe = (card: Card): string[] => {
+  const describe = (card: Nic): string[] => {
     const [address = card.addresses[0]] = routableAddresses(card);
     const medium = card.isWifi ? `WiFi${wifi === undefined ? "" : ` "${wifi.ssid}"`}` : "cable";
     return address === undefined ? [] : [`${address} (${card.name}, ${medium})`];
   };
-  const rank = (card: Card): number => (routableAddresses(card).length > 0 ? 0 : 2) + Number(card.isWifi);
+  const rank = (card: Nic): number => (routableAddresses(card).length > 0 ? 0 : 2) + Number(card.isWifi);
   const found = cards
     .filter(({ hasLink }) => hasLink)
     .toSorted((left, right) => rank(left) - rank(right))

@@ -9,7 +9,7 @@ import {
 } from "@cluster-os/api";
 import { KubeClient, microTime, resourceOfDefinition, RESOURCES } from "@cluster-os/kube";
 import type { Credentials } from "../access.ts";
-import type { AgentKube, SeenNode } from "../kube.ts";
+import type { AgentKube, ObservedNode } from "../kube.ts";
 
 /** Field manager of what node-agent applies; the servers' conditions have another. */
 export const FIELD_MANAGER = "cluster-os-node-agent";
@@ -53,6 +53,6 @@ export function openKube(credentials: Credentials, options: OpenOptions): AgentK
   };
 }
 
-function toObservedNode({ metadata, status }: ClusterNodeObject): SeenNode {
+function toObservedNode({ metadata, status }: ClusterNodeObject): ObservedNode {
   return { generation: metadata.generation ?? 0, status };
 }

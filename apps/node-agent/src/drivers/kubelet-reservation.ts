@@ -16,7 +16,7 @@ const DROP_IN = "50-slurm-jobs.conf";
 const STARTED_WITH = "50-slurm-jobs.started-with";
 
 export interface Kubelet {
-  readonly folder: string;
+  readonly directory: string;
   /** Restarts the kubelet if it runs. Its pods keep running. */
   readonly restart: (signal: AbortSignal) => Promise<void>;
 }
@@ -27,15 +27,15 @@ export async function localKubelet(k3sDirectory = K3S_DROP_IN_DIRECTORY): Promis
     () => true,
     () => false,
   );
-  if (isK3s) return { folder: k3sDirectory, restart: () => Promise.resolve() };
+  if (isK3s) return { directory: k3sDirectory, restart: () => Promise.resolve() };
   return {
-    folder: DROP_IN_DIRECTORY,
+    directory: DROP_IN_DIRECTORY,
     restart: (signal) => systemUnits.command("try-restart", "kubelet.service", { signal, wait: false }),
   };
 }
 
 /** The configured reservation. Undefined if there is none; empty if the kubelet has yet to be restarted with it. */
-export async function observeReservation({ folder: directory }: Kubelet): Promise<string | undefined> {
+export async function observeReservation({ directory }: Kubelet): Promise<string | undefined> {
   const [dropIn, startedWith] = await Promise.all(
     [DROP_IN, STARTED_WITH].map((name) => readFileIfExists(join(directory, name))),
   );
@@ -45,7 +45,7 @@ export async function observeReservation({ folder: directory }: Kubelet): Promis
 
 /** Configures the kubelet with `text`, a partial KubeletConfiguration. */
 export async function reserve(
-  { folder: directory, restart }: Kubelet,
+  { directory, restart }: Kubelet,
   text: string,
   signal: AbortSignal,
 ): Promise<void> {
@@ -55,7 +55,7 @@ export async function reserve(
   await writeFileIfChanged(join(directory, STARTED_WITH), text, { mode: 0o644 });
 }
 
-export async function release({ folder: directory, restart }: Kubelet, signal: AbortSignal): Promise<void> {
+export async function release({ directory, restart }: Kubelet, signal: AbortSignal): Promise<void> {
   await rm(join(directory, DROP_IN), { force: true });
   await restart(signal);
   await rm(join(directory, STARTED_WITH), { force: true });

@@ -1,5 +1,5 @@
 import type { Clock, Instant } from "@cluster-os/std";
-import { judgeClock, type ClockObserved } from "@cluster-os/time";
+import { evaluateClock, type ClockObserved } from "@cluster-os/time";
 
 /** chrony polls its sources every 16 to 64 seconds. */
 const QUERY_MS = 30_000;
@@ -43,7 +43,7 @@ export class ClockMonitor {
     if (last) {
       const ageMs = current.at - last.at;
       const isSteady =
-        judgeClock(last.result).status === "True" &&
+        evaluateClock(last.result).status === "True" &&
         current.run === last.run &&
         Math.abs(current.wallTime - last.wallTime - ageMs) < STEP_MS;
       if (ageMs <= (isSteady ? SYNCHRONIZED_QUERY_MS : QUERY_MS)) return last.reported;

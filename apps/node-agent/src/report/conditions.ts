@@ -2,7 +2,7 @@ import type { Condition, KubernetesState, SlurmNodeStatus } from "@cluster-os/ap
 import type { MeshReach } from "./mesh.ts";
 
 /** A condition without its times. */
-export interface Judgement {
+export interface EvaluatedCondition {
   readonly type: "MeshConnected" | "KubernetesReady" | "ClockSynchronized" | "SlurmRegistered";
   readonly status: Condition["status"];
   readonly reason: string;
@@ -10,7 +10,7 @@ export interface Judgement {
 }
 
 /** `reach` is undefined while the state of the mesh is unknown: bootstrap does not respond, or the interface is down. */
-export function judgeMesh(reach: MeshReach | undefined): Judgement {
+export function meshCondition(reach: MeshReach | undefined): EvaluatedCondition {
   const type = "MeshConnected";
   if (!reach)
     return { type, status: "Unknown", reason: "MeshUnknown", message: "bootstrap reports no mesh interface" };
@@ -37,10 +37,10 @@ export interface KubeletObserved {
 const RESTART_GRACE_MS = 15_000;
 
 /** Undefined keeps the previous condition, so that a restart of the kubelet changes nothing. */
-export function judgeKubernetes(
+export function kubernetesCondition(
   state: KubernetesState | undefined,
   kubelet: KubeletObserved,
-): Judgement | undefined {
+): EvaluatedCondition | undefined {
   const type = "KubernetesReady";
   if (kubelet.isHealthy)
     return { type, status: "True", reason: "KubeletHealthy", message: "the kubelet is healthy" };
@@ -65,7 +65,7 @@ export function judgeKubernetes(
 const NOT_REGISTERED = ["DOWN", "NOT_RESPONDING", "FAIL", "UNKNOWN", "FUTURE"];
 
 /** Undefined if the node does not participate in SLURM, or its state is unknown, as during a failover. */
-export function judgeSlurm(slurm: SlurmNodeStatus | undefined): Judgement | undefined {
+export function slurmCondition(slurm: SlurmNodeStatus | undefined): EvaluatedCondition | undefined {
   const type = "SlurmRegistered";
   if (!slurm) return undefined;
   if (slurm.slurmd?.message !== undefined && slurm.slurmd.state !== "Running")

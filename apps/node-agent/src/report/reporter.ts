@@ -5,29 +5,29 @@ import {
   type NodeCapabilities,
   type NodeStatus,
 } from "@cluster-os/api";
-import type { MachineVersions } from "@cluster-os/hardware";
+import type { HostVersions } from "@cluster-os/hardware";
 import { Notifier, type Trigger } from "@cluster-os/reconcile";
 import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
-import type { AgentKube, SeenNode } from "../kube.ts";
+import type { AgentKube, ObservedNode } from "../kube.ts";
 import type { RoleName, Self } from "../roles/role.ts";
 import { ClockMonitor, type ClockSource } from "./clock.ts";
 import { changedParts, isReported } from "./difference.ts";
 import { Handshakes } from "./handshakes.ts";
-import { refusedRoles } from "./refusal.ts";
+import { rejectedRoles } from "./rejection.ts";
 import { releasedCapabilities } from "./released-capabilities.ts";
 import { planStatus, type ReportObserved, type RoleReport } from "./status.ts";
 
 /** What the reporter reads from the host. */
-export interface MachineReader extends ClockSource {
+export interface HostReader extends ClockSource {
   readonly capabilities: () => Promise<NodeCapabilities>;
-  readonly versions: () => Promise<MachineVersions>;
+  readonly versions: () => Promise<HostVersions>;
   readonly isKubeletHealthy: (signal: AbortSignal) => Promise<boolean>;
   /** Passes the ClusterNode's condition Ready to the status screen. */
   readonly showReady?: (ready: Condition | undefined) => Promise<unknown>;
 }
 
 export interface ReporterOptions {
-  readonly machine: MachineReader;
+  readonly host: HostReader;
   readonly bootstrapStatus: (signal: AbortSignal) => Promise<NodeStatus>;
   /** The reports of the installed roles. */
   readonly roles: () => readonly RoleReport[];
@@ -65,10 +65,10 @@ export function selfOf({ name, address, mesh }: NodeStatus): Self {
 export class Reporter {
   readonly #options: ReporterOptions;
   readonly #capabilities = new Cached<NodeCapabilities>(CAPABILITIES_MS);
-  readonly #versions = new Cached<MachineVersions>(Number.POSITIVE_INFINITY);
+  readonly #versions = new Cached<HostVersions>(Number.POSITIVE_INFINITY);
   readonly #clock: ClockMonitor;
   readonly #handshakes = new Handshakes();
-  readonly #node: Cached<SeenNode>;
+  readonly #node: Cached<ObservedNode>;
   readonly #rejectedAt = new Map<RoleName | "capabilities", Instant>();
   #bootstrap: BootstrapResponse | undefined;
   #mesh: { readonly status: MeshStatus; readonly at: Instant } | undefined;
@@ -84,7 +84,7 @@ export class Reporter {
   constructor(options: ReporterOptions) {
     this.#options = options;
     this.#node = new Cached(options.rereadMs);
-    this.#clock = new ClockMonitor(options.machine, options.clock);
+    this.#clock = new ClockMonitor(options.host, options.clock);
   }
 
   /** Undefined until bootstrap has responded. */
@@ -114,7 +114,7 @@ export class Reporter {
       this.#node.forget();
       const sent = observed.roles.filter(({ status }) => status !== undefined).map(({ name }) => name);
       const newer = observed.capabilities.cpuTopology ? (["capabilities"] as const) : [];
-      const rejected = refusedRoles(error, [...sent, ...newer]);
+      const rejected = rejectedRoles(error, [...sent, ...newer]);
       if (rejected.length === 0) throw error;
       logger.warn("the API server rejected the status of a role; reporting the rest", {
         roles: rejected,
@@ -126,8 +126,8 @@ export class Reporter {
     logger.info("updated the ClusterNode status", { changed: changedParts(wanted, stored.status) });
   }
 
-  async #showReady({ status }: SeenNode): Promise<void> {
-    const { machine: host, logger } = this.#options;
+  async #showReady({ status }: ObservedNode): Promise<void> {
+    const { host, logger } = this.#options;
     if (!host.showReady) return;
     const ready = findCondition(status?.conditions, "Ready");
     // A user may be watching the console, so the next round reads the ClusterNode again.
@@ -137,8 +137,8 @@ export class Reporter {
     });
   }
 
-  async #observe(stored: SeenNode, signal: AbortSignal): Promise<ReportObserved> {
-    const { machine: host, clock } = this.#options;
+  async #observe(stored: ObservedNode, signal: AbortSignal): Promise<ReportObserved> {
+    const { host, clock } = this.#options;
     const now = clock.now();
     // Some faults are reported only after two polls in a row, so a triggered round must not poll early. Timers are not exact.
     if (!this.#poll || now - this.#poll.at >= 0.9 * this.#options.pollMs) {

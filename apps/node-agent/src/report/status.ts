@@ -9,10 +9,10 @@ import {
   type NodeCapabilities,
   type NodeStatus,
 } from "@cluster-os/api";
-import type { MachineVersions } from "@cluster-os/hardware";
-import { judgeClock, type ClockObserved } from "@cluster-os/time";
+import type { HostVersions } from "@cluster-os/hardware";
+import { evaluateClock, type ClockObserved } from "@cluster-os/time";
 import type { RoleCondition, RoleName, RoleStatus } from "../roles/role.ts";
-import { judgeKubernetes, judgeMesh, type KubeletObserved } from "./conditions.ts";
+import { kubernetesCondition, meshCondition, type KubeletObserved } from "./conditions.ts";
 import { meshReach, meshReport } from "./mesh.ts";
 
 const NODE_CONDITIONS: readonly string[] = ["MeshConnected", "KubernetesReady", "ClockSynchronized"];
@@ -41,7 +41,7 @@ export interface RoleReport {
 /** The inputs of a report. */
 export interface ReportObserved {
   readonly capabilities: NodeCapabilities;
-  readonly versions: MachineVersions;
+  readonly versions: HostVersions;
   /** The last status from bootstrap. */
   readonly node: NodeStatus;
   /** Whether bootstrap has been unresponsive for so long that its mesh status is outdated. */
@@ -96,9 +96,9 @@ function conditionsOf(observed: ReportObserved, wallTimeMs: number): Condition[]
   const own = (observed.current?.conditions ?? []).filter(({ type }) => kept.includes(type));
   const reach = node.mesh && !isStale ? meshReach(node.mesh, wallTimeMs) : undefined;
   const evaluated = [
-    judgeMesh(reach),
-    judgeKubernetes(node.kubernetes.state, kubelet),
-    judgeClock(observed.clock),
+    meshCondition(reach),
+    kubernetesCondition(node.kubernetes.state, kubelet),
+    evaluateClock(observed.clock),
     ...roles.flatMap(({ conditions = [] }) => conditions),
   ];
   const nowIso = new Date(Math.floor(wallTimeMs / 1000) * 1000).toISOString().replace(".000Z", "Z");

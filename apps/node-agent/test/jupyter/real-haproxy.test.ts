@@ -107,7 +107,7 @@ describe("the front door with the real haproxy", function () {
     haproxy = execa("/usr/sbin/haproxy", ["-W", "-db", "-f", join(directory, HAPROXY_CONFIG)], {
       reject: false,
     });
-    await waitFor(() => jupyterHost().answers(LOOPBACK, ports.https, 5000), {
+    await waitFor(() => jupyterHost().canConnect(LOOPBACK, ports.https, 5000), {
       what: "haproxy",
       timeoutMs: 60_000,
     });

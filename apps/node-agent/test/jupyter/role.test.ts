@@ -77,7 +77,7 @@ describe("the jupyter role", () => {
         unitChanged: () => NEVER,
         fileChanged: () => NEVER,
         unitState: (unit) => Promise.resolve(this.active.has(unit) ? "active" : "inactive"),
-        actUnit: (verb, unit) => {
+        controlUnit: (verb, unit) => {
           if (this.failsCommands) return Promise.reject(new Error("refused"));
           if (unit === FRONT_DOOR_UNIT) this.actions.push(verb);
           if (verb === "stop") this.active.delete(unit);
@@ -87,7 +87,7 @@ describe("the jupyter role", () => {
         processTitle: () => Promise.resolve(`avahi-daemon: running [${this.mdnsName}]\0\0`),
         listeningPorts: () =>
           Promise.resolve([...this.foreignPorts, ...(this.active.has(FRONT_DOOR_UNIT) ? [443] : [])]),
-        answers: (address) => {
+        canConnect: (address) => {
           const other = nodes[SPEC.announcers.findIndex((announcer) => announcer.address === address)];
           const isUp = !other || (!other.isDead && !other.isCutOff && other.active.has(FRONT_DOOR_UNIT));
           return Promise.resolve(!this.isCutOff && isUp);

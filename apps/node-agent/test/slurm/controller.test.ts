@@ -1,9 +1,9 @@
 import { expect } from "chai";
 import { planController, tokenKeyDigest, type ControllerObserved } from "../../src/roles/slurm/controller.ts";
 import { databaseDigest } from "../../src/roles/slurm/database.ts";
-import { judgeReload, UNKNOWN } from "../../src/roles/slurm/configuration.ts";
+import { reloadResult, UNKNOWN } from "../../src/roles/slurm/configuration.ts";
 import type { DesiredController } from "../../src/roles/slurm/desired.ts";
-import { CONFIG, CONFIG_OF_SLURM, copy, fencer, lease } from "./fixtures.ts";
+import { CONFIG, CONFIG_OF_SLURM, replicaState, fencer, lease } from "./fixtures.ts";
 
 const TOKEN_KEY = new Uint8Array(32).fill(7);
 const DESIRED: DesiredController = {
@@ -15,7 +15,7 @@ const DESIRED: DesiredController = {
 };
 const REST: DesiredController = { ...DESIRED, restAddress: "10.86.0.1" };
 const RELEASE: DesiredController = { ...DESIRED, lease: lease({ isReleaseWanted: true }) };
-const NONE: ControllerObserved = { unit: "inactive", state: copy("follows") };
+const NONE: ControllerObserved = { unit: "inactive", state: replicaState("follows") };
 const HAS_KEY = { tokenKeyDigest: tokenKeyDigest(TOKEN_KEY) };
 const { hash, files } = CONFIG;
 const REFUSED = { refused: { hash, message: "no such plugin" } };
@@ -25,7 +25,7 @@ const READY: ControllerObserved = {
   configHash: hash,
   configRecord: { ran: { hash, files } },
   ...HAS_KEY,
-  state: copy("leads"),
+  state: replicaState("leads"),
 };
 const RUNS: ControllerObserved = { ...READY, unit: "active", fencer: fencer() };
 const IDLE_FENCER = fencer({ state: "waiting", pid: 0, epoch: 0, starts: 0 });
@@ -81,7 +81,7 @@ describe("slurm: the controller node", () => {
     },
     {
       name: "does not start without a configuration",
-      observed: { unit: "inactive", ...HAS_KEY, configRecord: REFUSED, state: copy("leads") },
+      observed: { unit: "inactive", ...HAS_KEY, configRecord: REFUSED, state: replicaState("leads") },
       desired: DESIRED,
       expected: [],
     },
@@ -123,7 +123,7 @@ describe("slurm: the controller's configuration", () => {
   table([
     {
       name: "validates the first one before the start",
-      observed: { ...NONE, ...HAS_KEY, state: copy("leads") },
+      observed: { ...NONE, ...HAS_KEY, state: replicaState("leads") },
       desired: DESIRED,
       expected: ["apply-config", "start-controller"],
     },
@@ -200,7 +200,7 @@ describe("slurm: the controller's configuration", () => {
     },
     {
       name: "changes nothing before the state is restored",
-      observed: { ...READY, configHash: "older", state: copy("takes-over") },
+      observed: { ...READY, configHash: "older", state: replicaState("takes-over") },
       desired: DESIRED,
       expected: [],
     },
@@ -224,13 +224,13 @@ describe("slurm: the result of a reload of slurmctld", () => {
     { name: "is unknown after fencing", hasResponded: false, now: exited(0, 9) },
     { name: "is unknown after a stop", hasResponded: false, now: undefined },
   ])
-    it(name, () => expect(judgeReload(77, hasResponded, now)).to.equal(expected));
+    it(name, () => expect(reloadResult(77, hasResponded, now)).to.equal(expected));
 });
 
 describe("slurm: the saved state before slurmctld", () => {
-  const withReplica = (replicaRole: Parameters<typeof copy>[0], observed = READY) => ({
+  const withReplica = (replicaRole: Parameters<typeof replicaState>[0], observed = READY) => ({
     ...observed,
-    state: copy(replicaRole),
+    state: replicaState(replicaRole),
   });
   table([
     {
@@ -325,25 +325,25 @@ describe("slurm: a planned move of the controller", () => {
     },
     {
       name: "continues after a restart of node-agent",
-      observed: { ...READY, state: copy("led") },
+      observed: { ...READY, state: replicaState("led") },
       desired: RELEASE,
       expected: ["take-over"],
     },
     {
       name: "waits for the local replica to open",
-      observed: { ...READY, state: copy("closed") },
+      observed: { ...READY, state: replicaState("closed") },
       desired: RELEASE,
       expected: [],
     },
     {
       name: "waits for a majority",
-      observed: { ...READY, state: copy("takes-over") },
+      observed: { ...READY, state: replicaState("takes-over") },
       desired: RELEASE,
       expected: [],
     },
     {
       name: "releases the Lease at once if nothing has run in this epoch",
-      observed: { ...READY, state: copy("follows") },
+      observed: { ...READY, state: replicaState("follows") },
       desired: RELEASE,
       expected: ["give-lease-back"],
     },
@@ -448,7 +448,7 @@ describe("slurm: accounting beside the controller", () => {
   ]);
 });
 
-const HELD = { ...READY, state: copy("leads", { heldUntil: 1 }) };
+const HELD = { ...READY, state: replicaState("leads", { heldUntil: 1 }) };
 
 describe("slurm: after the election of another node", () => {
   table([
@@ -478,7 +478,7 @@ describe("slurm: after the election of another node", () => {
     },
     {
       name: "starts again in the same epoch once the replicas follow it again",
-      observed: { ...READY, state: copy("leads", { isReleased: true }) },
+      observed: { ...READY, state: replicaState("leads", { isReleased: true }) },
       desired: DESIRED,
       expected: ["take-over", "start-controller"],
     },

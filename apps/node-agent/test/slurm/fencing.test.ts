@@ -6,13 +6,13 @@ import type { ControllerObserved } from "../../src/roles/slurm/controller.ts";
 import {
   deadlineMs,
   GRACE_MS,
-  heldDeadlineMs,
+  majorityDeadlineMs,
   renewalMs,
   renewalScope,
   type RenewalScope,
 } from "../../src/roles/slurm/fencing.ts";
 import type { DesiredController } from "../../src/roles/slurm/desired.ts";
-import { CONFIG, copy, fencer, lease } from "./fixtures.ts";
+import { CONFIG, replicaState, fencer, lease } from "./fixtures.ts";
 
 const FENCER_SOURCE = join(import.meta.dirname, "../../../../libs/fencer/native/fencer.c");
 const DESIRED: DesiredController = {
@@ -26,7 +26,7 @@ const RUNS: ControllerObserved = {
   unit: "active",
   fencer: fencer(),
   configHash: CONFIG.hash,
-  state: copy("leads"),
+  state: replicaState("leads"),
 };
 const WAITS: ControllerObserved = {
   ...RUNS,
@@ -57,31 +57,31 @@ describe("slurm: the scope of a renewal", () => {
     },
     {
       name: "excludes a slurmctld that waits without a majority",
-      observed: { ...WAITS, state: copy("takes-over") },
+      observed: { ...WAITS, state: replicaState("takes-over") },
       desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
       name: "excludes a slurmctld that waits while the replica is closed",
-      observed: { ...WAITS, state: copy("closed") },
+      observed: { ...WAITS, state: replicaState("closed") },
       desired: DESIRED,
       expected: ["lease", "nothing"],
     },
     {
       name: "covers a running slurmctld after a restart of node-agent",
-      observed: { ...RUNS, state: copy("closed") },
+      observed: { ...RUNS, state: replicaState("closed") },
       desired: DESIRED,
       expected: ["controller", "controller"],
     },
     {
       name: "covers a running slurmctld while the other replicas are down",
-      observed: { ...RUNS, state: copy("takes-over") },
+      observed: { ...RUNS, state: replicaState("takes-over") },
       desired: DESIRED,
       expected: ["controller", "controller"],
     },
     {
       name: "covers nothing if another node leads",
-      observed: { ...RUNS, state: copy("outvoted") },
+      observed: { ...RUNS, state: replicaState("outvoted") },
       desired: DESIRED,
       expected: ["nothing", "nothing"],
     },
@@ -138,22 +138,28 @@ describe("slurm: the scope of a renewal", () => {
 
   const held = { heldUntil: 20_000 };
   for (const [name, state, desired, ranIn, expected] of [
-    ["keeps running with a majority", copy("leads", held), DESIRED, 3, 19_500],
-    ["gets no extension without a majority", copy("leads"), DESIRED, 3, undefined],
-    ["gets no extension unless its replica leads", copy("led", held), DESIRED, 3, undefined],
-    ["gets no extension while its replica is closed", copy("closed"), DESIRED, 3, undefined],
-    ["gets no extension before the epoch's first renewal", copy("leads", held), DESIRED, 2, undefined],
-    ["gets no extension during a release", copy("leads", held), RELEASE, 3, undefined],
+    ["keeps running with a majority", replicaState("leads", held), DESIRED, 3, 19_500],
+    ["gets no extension without a majority", replicaState("leads"), DESIRED, 3, undefined],
+    ["gets no extension unless its replica leads", replicaState("led", held), DESIRED, 3, undefined],
+    ["gets no extension while its replica is closed", replicaState("closed"), DESIRED, 3, undefined],
+    [
+      "gets no extension before the epoch's first renewal",
+      replicaState("leads", held),
+      DESIRED,
+      2,
+      undefined,
+    ],
+    ["gets no extension during a release", replicaState("leads", held), RELEASE, 3, undefined],
     [
       "gets no extension while another node may start without consulting the replicas",
-      copy("leads", held),
+      replicaState("leads", held),
       FOUNDING,
       3,
       undefined,
     ],
-    ["gets no extension without the Lease", copy("leads", held), undefined, 3, undefined],
+    ["gets no extension without the Lease", replicaState("leads", held), undefined, 3, undefined],
   ] as const) {
-    it(`slurmctld ${name}`, () => expect(heldDeadlineMs(state, desired, ranIn)).to.equal(expected));
+    it(`slurmctld ${name}`, () => expect(majorityDeadlineMs(state, desired, ranIn)).to.equal(expected));
   }
 
   it("gives a deadline before the operator sees the Lease expire", () => {

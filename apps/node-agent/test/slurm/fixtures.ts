@@ -11,7 +11,7 @@ import {
 import type { FencerStatus } from "@cluster-os/fencer";
 import type { ReplicationStatus } from "@cluster-os/replication";
 import { hashOfFiles } from "@cluster-os/slurm";
-import type { Standing, StateObserved } from "../../src/roles/slurm/state.ts";
+import type { ReplicaRole, StateObserved } from "../../src/roles/slurm/state.ts";
 import type { SlurmObserved } from "../../src/roles/slurm/plan.ts";
 import type { SlurmObjects } from "../../src/roles/slurm/objects.ts";
 
@@ -67,7 +67,7 @@ interface Changes {
 }
 
 /** The API objects of a cluster of two, whose controller is on this node. */
-export function seen(changes: Changes = {}): SlurmObjects {
+export function apiObjects(changes: Changes = {}): SlurmObjects {
   const holder = (changes.lease ?? lease()).holder;
   const cluster: SlurmClusterObject = {
     apiVersion: "cluster-os.dev/v1alpha1",
@@ -106,7 +106,7 @@ export const BARE: SlurmObserved = {
   hosts: "127.0.0.1 localhost\n",
   units: { "munge.service": "inactive", "sackd.service": "inactive", "slurmd.service": "inactive" },
   limits: { MemoryMax: "infinity", AllowedCPUs: "" },
-  processors: 4,
+  cpuCount: 4,
 };
 
 export function fencer(changes: Partial<FencerStatus> = {}): FencerStatus {
@@ -130,8 +130,11 @@ export function configOf(text: string): SlurmConfig {
 }
 
 /** The local replica of the controller's state in epoch 3. */
-export function copy(replicaRole: Standing, changes: Partial<ReplicationStatus> = {}): StateObserved {
-  if (replicaRole === "closed") return { kind: "closed", isKept: true };
+export function replicaState(
+  replicaRole: ReplicaRole,
+  changes: Partial<ReplicationStatus> = {},
+): StateObserved {
+  if (replicaRole === "closed") return { kind: "closed", hasData: true };
   const promised = { outvoted: 4, follows: 2, led: 3, "takes-over": 3, leads: 3 }[replicaRole];
   const position = { epoch: Math.min(promised, replicaRole === "takes-over" ? 2 : 3), sequence: 41 };
   const role =

@@ -1,9 +1,9 @@
 import { signingKeyAt, type SlurmKeys } from "@cluster-os/api";
 import { expect } from "chai";
 import fc from "fast-check";
-import { planJwks, type JwksSeen } from "../../src/roles/slurm/jwks.ts";
+import { planJwks, type JwksObserved } from "../../src/roles/slurm/jwks.ts";
 import {
-  atWorkWithMunge,
+  loadedMungeKeys,
   generationsOf,
   keyDigest,
   planKeys,
@@ -12,19 +12,19 @@ import {
 import { describeAction, planSlurm, type SlurmObserved } from "../../src/roles/slurm/plan.ts";
 import { slurmReport } from "../../src/roles/slurm/report.ts";
 import { NOT_A_MEMBER, desiredSlurm, type DesiredSlurm } from "../../src/roles/slurm/desired.ts";
-import { carriedOut, kinds } from "./carried-out.ts";
-import { BARE, copy, keys, ME, NEXT_KEY, NOW_MS, seen, secret, RUNNING } from "./fixtures.ts";
+import { applyAction, kinds } from "./apply-action.ts";
+import { BARE, replicaState, keys, ME, NEXT_KEY, NOW_MS, apiObjects, secret, RUNNING } from "./fixtures.ts";
 
 const STAGED = keys({ next: NEXT_KEY });
 const SWITCHED = keys({ next: NEXT_KEY, switchAt: new Date(NOW_MS).toISOString() });
 const PROMOTED = keys({ current: NEXT_KEY });
 
 /** The node after all actions for these keys. */
-function after(desiredKeys: SlurmKeys, before: JwksSeen = {}): JwksSeen {
+function after(desiredKeys: SlurmKeys, before: JwksObserved = {}): JwksObserved {
   const { write, load } = planJwks(before, desiredKeys, NOW_MS);
-  return [...write, ...load].reduce<JwksSeen>(
+  return [...write, ...load].reduce<JwksObserved>(
     (jwks, action) =>
-      action.kind === "write-jwks" ? { ...jwks, text: action.text } : { ...jwks, atWork: action.atWork },
+      action.kind === "write-jwks" ? { ...jwks, text: action.text } : { ...jwks, loaded: action.loaded },
     before,
   );
 }
@@ -32,7 +32,7 @@ function after(desiredKeys: SlurmKeys, before: JwksSeen = {}): JwksSeen {
 describe("slurm: keys of auth/slurm", () => {
   const cases: readonly {
     readonly name: string;
-    readonly observed: JwksSeen;
+    readonly observed: JwksObserved;
     readonly desiredKeys: SlurmKeys;
     readonly expected: readonly string[];
   }[] = [
@@ -91,7 +91,7 @@ describe("slurm: keys of auth/slurm", () => {
     ["no key of another cluster", after(keys()), keys({ current: NEXT_KEY }), {}],
   ] as const) {
     it(`reports ${name}`, () =>
-      expect(generationsOf(observed.atWork ?? { others: [] }, desiredKeys)).to.deep.equal(expected));
+      expect(generationsOf(observed.loaded ?? { others: [] }, desiredKeys)).to.deep.equal(expected));
   }
 
   it("never signs with a key that another node rejects, in any order of reloads", () => {
@@ -106,7 +106,7 @@ describe("slurm: keys of auth/slurm", () => {
 
 /** Four nodes that act in `order`. The rotation advances as in slurm-operator, once all have reported the current step. */
 function rotate(order: readonly number[]): string {
-  const nodes: JwksSeen[] = Array.from({ length: 4 }, () => after(keys()));
+  const nodes: JwksObserved[] = Array.from({ length: 4 }, () => after(keys()));
   const steps = [
     { desiredKeys: STAGED, isDone: ({ next }: Generations) => next === 2 },
     { desiredKeys: SWITCHED, isDone: ({ current }: Generations) => current === 2 },
@@ -116,9 +116,11 @@ function rotate(order: readonly number[]): string {
   for (const at of order) {
     const { desiredKeys, isDone } = steps[step] ?? expect.fail("no step");
     nodes[at] = after(desiredKeys, nodes[at]);
-    const generations = nodes.map(({ atWork }) => generationsOf(atWork ?? { others: [] }, desiredKeys));
+    const generations = nodes.map(({ loaded: atWork }) =>
+      generationsOf(atWork ?? { others: [] }, desiredKeys),
+    );
     if (generations.every(isDone)) step += 1;
-    const all = nodes.map(({ atWork }) => atWork ?? expect.fail("no keys"));
+    const all = nodes.map(({ loaded: atWork }) => atWork ?? expect.fail("no keys"));
     for (const { signing = "" } of all)
       if (!all.every((other) => [other.signing, ...other.others].includes(signing)))
         return `rejected in step ${step}`;
@@ -177,13 +179,13 @@ describe("slurm: a node with auth/slurm", () => {
   it("reports key generations as with munge", () => {
     const reported = (node: SlurmObserved, desiredKeys: DesiredSlurm) =>
       slurmReport({
-        machine: node,
+        node,
         desired: desiredKeys,
-        controller: { unit: "inactive", state: copy("follows") },
+        controller: { unit: "inactive", state: replicaState("follows") },
         problems: [],
       }).keyGenerations;
     const files: KeyFiles = { current: secret(1), next: secret(2) };
-    const withMunge = desiredSlurm(seen({ keys: STAGED }), ME) as DesiredSlurm;
+    const withMunge = desiredSlurm(apiObjects({ keys: STAGED }), ME) as DesiredSlurm;
     expect(planKeys(files, STAGED, NOW_MS)).to.deep.equal([]);
     expect(reported({ ...BARE, keyFiles: files }, withMunge)).to.deep.equal({ current: 1, next: 2 });
     expect(reported({ ...BARE, jwks: after(STAGED) }, desiredFor(STAGED))).to.deep.equal({
@@ -197,8 +199,8 @@ describe("slurm: a node with auth/slurm", () => {
     const { actions } = planSlurm(BARE, desiredFor(STAGED), NOW_MS);
     const logged = JSON.stringify([
       actions.map(describeAction),
-      after(STAGED).atWork,
-      atWorkWithMunge({ current: secret(1) }),
+      after(STAGED).loaded,
+      loadedMungeKeys({ current: secret(1) }),
     ]);
     for (const { secret: bytes } of [signingKeyAt(STAGED, NOW_MS), NEXT_KEY]) {
       expect(logged).not.to.include(Buffer.from(bytes.subarray(0, 32)).toString("base64").slice(0, 20));
@@ -209,12 +211,12 @@ describe("slurm: a node with auth/slurm", () => {
 
   /** The node after the plan was applied. */
   function settled(before: SlurmObserved): SlurmObserved {
-    return planSlurm(before, desired, NOW_MS).actions.reduce(carriedOut, before);
+    return planSlurm(before, desired, NOW_MS).actions.reduce(applyAction, before);
   }
 });
 
 function desiredFor(desiredKeys: SlurmKeys): DesiredSlurm {
-  const desired = desiredSlurm(seen({ auth: "slurm", keys: desiredKeys }), ME);
+  const desired = desiredSlurm(apiObjects({ auth: "slurm", keys: desiredKeys }), ME);
   return desired === undefined || desired === NOT_A_MEMBER
     ? expect.fail("the node does not participate in SLURM")
     : desired;

@@ -2,7 +2,7 @@ import { describeRule } from "@cluster-os/firewall";
 import { expect } from "chai";
 import { daemonEnvironment, slurmdEnvironment, withSlurmNames } from "../../src/roles/slurm/files.ts";
 import {
-  atWorkWithMunge,
+  loadedMungeKeys,
   generationsOf,
   planKeys,
   switchInMs,
@@ -14,8 +14,8 @@ import { describeAction, planSlurm, type SlurmObserved } from "../../src/roles/s
 import type { Self } from "../../src/roles/role.ts";
 import { NOT_A_MEMBER, desiredSlurm, type DesiredSlurm } from "../../src/roles/slurm/desired.ts";
 import type { SlurmObjects } from "../../src/roles/slurm/objects.ts";
-import { carriedOut, kinds } from "./carried-out.ts";
-import { BARE, CONFIG, keys, lease, ME, NEXT_KEY, NOW_MS, OTHER, secret, seen } from "./fixtures.ts";
+import { applyAction, kinds } from "./apply-action.ts";
+import { BARE, CONFIG, keys, lease, ME, NEXT_KEY, NOW_MS, OTHER, secret, apiObjects } from "./fixtures.ts";
 
 /** The desired state of a SLURM node. */
 function desiredFor(api: SlurmObjects, self: Self = ME): DesiredSlurm {
@@ -30,49 +30,54 @@ const at = (offsetMs: number): string => new Date(NOW_MS + offsetMs).toISOString
 describe("slurm: the desired state of this node", () => {
   it("includes slurmrestd if the rendered configuration accepts tokens", () => {
     const files = { ...CONFIG.files, "slurm.conf": `${CONFIG.files["slurm.conf"]}\nAuthAltTypes=auth/jwt\n` };
-    expect(desiredFor(seen({ config: { ...CONFIG, files } })).controller?.restAddress).to.equal(ME.address);
-    expect(desiredFor(seen()).controller).not.to.have.property("restAddress");
+    expect(desiredFor(apiObjects({ config: { ...CONFIG, files } })).controller?.restAddress).to.equal(
+      ME.address,
+    );
+    expect(desiredFor(apiObjects()).controller).not.to.have.property("restAddress");
   });
 
   it("includes the controller on the Lease's holder", () => {
-    expect(desiredFor(seen())).to.deep.include({
+    expect(desiredFor(apiObjects())).to.deep.include({
       settings: CONFIG.nodes[ME.name],
       controllerAddress: ME.address,
     });
-    expect(desiredFor(seen()).controller).to.deep.include({ config: CONFIG, lease: lease() });
+    expect(desiredFor(apiObjects()).controller).to.deep.include({ config: CONFIG, lease: lease() });
   });
 
   it("has no controller if another node holds the Lease", () => {
-    const desired = desiredFor(seen({ lease: lease({ holder: OTHER.name }) }));
+    const desired = desiredFor(apiObjects({ lease: lease({ holder: OTHER.name }) }));
     expect(desired.controller).to.equal(undefined);
     expect(desired.controllerAddress).to.equal(OTHER.address);
   });
 
   it("has no address during an election, or while the status and the Lease disagree", () => {
     const { holder: _, ...rest } = lease();
-    expect(desiredFor(seen({ lease: rest })).controllerAddress).to.equal(undefined);
+    expect(desiredFor(apiObjects({ lease: rest })).controllerAddress).to.equal(undefined);
     const behind = {
-      ...seen({ lease: lease({ holder: OTHER.name }) }),
-      lease: seen({ lease: lease({ holder: "n-cccccccccc" }) }).lease,
+      ...apiObjects({ lease: lease({ holder: OTHER.name }) }),
+      lease: apiObjects({ lease: lease({ holder: "n-cccccccccc" }) }).lease,
     };
     expect(desiredFor(behind).controllerAddress).to.equal(undefined);
   });
 
   for (const [name, without] of [
-    ["it is not among the nodes", { ...seen(), config: seen({ config: { ...CONFIG, nodes: {} } }).config }],
-    ["there is no SlurmCluster", { ...seen(), cluster: undefined }],
+    [
+      "it is not among the nodes",
+      { ...apiObjects(), config: apiObjects({ config: { ...CONFIG, nodes: {} } }).config },
+    ],
+    ["there is no SlurmCluster", { ...apiObjects(), cluster: undefined }],
   ] as const) {
     it(`excludes the node if ${name}`, () => expect(desiredSlurm(without, ME)).to.equal(NOT_A_MEMBER));
   }
 
   for (const [name, without] of [
-    ["there are no keys", { ...seen(), keys: undefined }],
-    ["the keys cannot be read", { ...seen(), keys: { metadata: {}, data: {} } }],
-    ["there is no configuration", { ...seen(), config: undefined }],
-    ["the configuration cannot be read", { ...seen(), config: { metadata: {}, data: {} } }],
+    ["there are no keys", { ...apiObjects(), keys: undefined }],
+    ["the keys cannot be read", { ...apiObjects(), keys: { metadata: {}, data: {} } }],
+    ["there is no configuration", { ...apiObjects(), config: undefined }],
+    ["the configuration cannot be read", { ...apiObjects(), config: { metadata: {}, data: {} } }],
     [
       "the configuration is that of a SlurmCluster before this one",
-      { ...seen({ auth: "slurm" }), config: seen().config },
+      { ...apiObjects({ auth: "slurm" }), config: apiObjects().config },
     ],
   ] as const) {
     it(`is unknown if ${name}`, () => expect(desiredSlurm(without, ME)).to.equal(undefined));
@@ -152,9 +157,9 @@ describe("slurm: keys", () => {
   });
 
   it("reports the generations of known keys only", () => {
-    const both = atWorkWithMunge({ current: secret(1), next: secret(2) });
+    const both = loadedMungeKeys({ current: secret(1), next: secret(2) });
     expect(generationsOf(both, keys(next))).to.deep.equal({ current: 1, next: 2 });
-    expect(generationsOf(atWorkWithMunge({ current: secret(9) }), keys())).to.deep.equal({});
+    expect(generationsOf(loadedMungeKeys({ current: secret(9) }), keys())).to.deep.equal({});
   });
 });
 
@@ -238,7 +243,7 @@ describe("slurm: the kubelet's reservation for jobs", () => {
 });
 
 describe("slurm: the plan for this node", () => {
-  const desired = desiredFor(seen());
+  const desired = desiredFor(apiObjects());
 
   it("installs the key, then starts munged, then slurmd on a new node", () => {
     expect(kinds(planSlurm(BARE, desired, NOW_MS).actions)).to.deep.equal([
@@ -259,7 +264,7 @@ describe("slurm: the plan for this node", () => {
   });
 
   it("does not restart slurmd after a failover", () => {
-    const moved = desiredFor(seen({ lease: lease({ holder: OTHER.name }) }));
+    const moved = desiredFor(apiObjects({ lease: lease({ holder: OTHER.name }) }));
     expect(kinds(planSlurm(settled(BARE), moved, NOW_MS).actions)).to.deep.equal([
       "write-hosts",
       "write-redirect",
@@ -267,7 +272,7 @@ describe("slurm: the plan for this node", () => {
   });
 
   it("redirects connections to the previous controller", () => {
-    const afterFailover = desiredFor(seen({ lease: lease({ holder: OTHER.name }) }));
+    const afterFailover = desiredFor(apiObjects({ lease: lease({ holder: OTHER.name }) }));
     const { actions } = planSlurm(settled(BARE), afterFailover, NOW_MS);
     const write = actions.find((action) => action.kind === "write-redirect");
     expect(write?.ruleset.chains.flatMap(({ rules }) => rules.map(describeRule))).to.deep.equal([
@@ -284,25 +289,24 @@ describe("slurm: the plan for this node", () => {
 
   it("changes no redirect during an election, or before the mesh is up", () => {
     const { holder: _, ...none } = lease();
-    expect(planSlurm(settled(BARE), desiredFor(seen({ lease: none })), NOW_MS).actions).to.deep.equal([]);
-    const early = desiredFor(seen(), { name: ME.name, address: ME.address });
+    expect(planSlurm(settled(BARE), desiredFor(apiObjects({ lease: none })), NOW_MS).actions).to.deep.equal(
+      [],
+    );
+    const early = desiredFor(apiObjects(), { name: ME.name, address: ME.address });
     expect(kinds(planSlurm(BARE, early, NOW_MS).actions)).not.to.include("write-redirect");
   });
 
   it("slurmd waits for the first controller", () => {
     const { holder: _, ...none } = lease();
-    const { actions } = planSlurm(BARE, desiredFor(seen({ lease: none })), NOW_MS);
+    const { actions } = planSlurm(BARE, desiredFor(apiObjects({ lease: none })), NOW_MS);
     expect(kinds(actions)).not.to.include("start-unit slurmd.service");
   });
 
   it("restarts slurmd for another share of the node", () => {
     const config = { ...CONFIG, nodes: { [ME.name]: { cpus: 1, memoryMib: 500, features: [] } } };
-    expect(kinds(planSlurm(settled(BARE), desiredFor(seen({ config })), NOW_MS).actions)).to.deep.equal([
-      "write-environment",
-      "limit-jobs",
-      "restart-unit slurmd.service",
-      "reserve",
-    ]);
+    expect(kinds(planSlurm(settled(BARE), desiredFor(apiObjects({ config })), NOW_MS).actions)).to.deep.equal(
+      ["write-environment", "limit-jobs", "restart-unit slurmd.service", "reserve"],
+    );
   });
 
   it("restores changed job limits without a restart", () => {
@@ -331,7 +335,7 @@ describe("slurm: the plan for this node", () => {
   });
 
   it("logs no key", () => {
-    const { actions } = planSlurm(BARE, desiredFor(seen({ keys: keys({ next: NEXT_KEY }) })), NOW_MS);
+    const { actions } = planSlurm(BARE, desiredFor(apiObjects({ keys: keys({ next: NEXT_KEY }) })), NOW_MS);
     const logged = JSON.stringify(actions.map(describeAction));
     expect(logged).to.include('"generation":2').and.not.include("1,1,1");
   });
@@ -339,6 +343,6 @@ describe("slurm: the plan for this node", () => {
   /** The node after the plan was applied. */
   function settled(before: SlurmObserved): SlurmObserved {
     const { actions } = planSlurm(before, desired, NOW_MS);
-    return actions.reduce(carriedOut, before);
+    return actions.reduce(applyAction, before);
   }
 });

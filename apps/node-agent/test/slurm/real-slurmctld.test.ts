@@ -6,7 +6,7 @@ describe("slurm: a slurmctld that misses requests", function () {
   let seen: Readonly<Record<string, unknown>>;
 
   before(async function () {
-    const printed = await runOnDebian("lose-words.ts");
+    const printed = await runOnDebian("dropped-requests.ts");
     if (printed === undefined) return this.skip();
     seen = printed as typeof seen;
   });

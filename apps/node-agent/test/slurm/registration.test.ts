@@ -1,13 +1,13 @@
 import { expect } from "chai";
-import type { NodeSight } from "../../src/roles/slurm/node-sight.ts";
+import type { NodeQueryResult } from "../../src/roles/slurm/node-query.ts";
 import { RegistrationWatch, type Registration } from "../../src/roles/slurm/registration.ts";
 
-const IDLE: NodeSight = { states: ["IDLE"] };
-const ALLOCATED: NodeSight = { states: ["ALLOCATED"] };
+const IDLE: NodeQueryResult = { states: ["IDLE"] };
+const ALLOCATED: NodeQueryResult = { states: ["ALLOCATED"] };
 
 /** The actions on slurmd and their times, if each state is observed every three seconds for its duration. */
 function actionsFor(
-  results: readonly { readonly result: NodeSight; readonly epoch?: number; readonly forS: number }[],
+  results: readonly { readonly result: NodeQueryResult; readonly epoch?: number; readonly forS: number }[],
   timeoutScale = 1,
   hasBooted = false,
 ): readonly (readonly [atS: number, Registration])[] {
@@ -17,11 +17,11 @@ function actionsFor(
   watch.observeSlurmd(!hasBooted);
   for (const { result, epoch, forS } of results)
     for (const until = now + forS; now < until; now += 3) {
-      watch.note(result, epoch, now * 1000);
+      watch.record(result, epoch, now * 1000);
       const registration = watch.due(now * 1000);
       if (registration === undefined) continue;
       found.push([now, registration]);
-      watch.begun(registration, now * 1000);
+      watch.markStarted(registration, now * 1000);
     }
   return found;
 }
@@ -55,7 +55,7 @@ describe("slurmd registers again", () => {
       actionsFor(results, 1, true).map(([atS]) => atS);
 
     it("once slurmctld has run long enough to end the jobs from before the boot", () => {
-      const draining: NodeSight = { states: ["MIXED", "DRAIN"] };
+      const draining: NodeQueryResult = { states: ["MIXED", "DRAIN"] };
       const results = [
         { result: "silence", epoch: 3, forS: 30 },
         { result: draining, epoch: 3, forS: 33 },
@@ -86,7 +86,7 @@ describe("slurmd registers again", () => {
       const watch = new RegistrationWatch(1);
       watch.observeSlurmd(true);
       watch.observeSlurmd(false);
-      watch.note(ALLOCATED, 3, 0);
+      watch.record(ALLOCATED, 3, 0);
       expect(watch.due(600_000)).to.equal(undefined);
     });
   });
@@ -101,10 +101,10 @@ describe("slurmd registers again", () => {
 
   it("at once if new settings get it dropped twice in a row", () => {
     const watch = new RegistrationWatch(1);
-    watch.note("unknown", 3, 0);
-    watch.begun("restart-unit", 0);
+    watch.record("unknown", 3, 0);
+    watch.markStarted("restart-unit", 0);
     watch.reconfigured();
-    watch.note("unknown", 3, 3000);
+    watch.record("unknown", 3, 3000);
     expect(watch.due(3000)).to.equal("restart-unit");
   });
 

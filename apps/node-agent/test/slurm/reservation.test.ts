@@ -25,7 +25,7 @@ describe("slurm: the kubelet's own record of the jobs' share", () => {
     const restart = async (): Promise<void> => {
       starts.push(readdirSync(directory).filter((name) => name.endsWith(".conf")));
     };
-    kubelet = { folder: directory, restart };
+    kubelet = { directory, restart };
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
@@ -46,14 +46,14 @@ describe("slurm: the kubelet's own record of the jobs' share", () => {
     const k3s = await localKubelet(root);
     // No program can run with this signal.
     await reserve(k3s, "{}\n", AbortSignal.abort());
-    expect([k3s.folder, await observeReservation(k3s)]).to.deep.equal([root, "{}\n"]);
+    expect([k3s.directory, await observeReservation(k3s)]).to.deep.equal([root, "{}\n"]);
   });
 
   it("is removed before the kubelet restarts", async () => {
     await reserve(kubelet, "{}\n", SIGNAL);
     await release(kubelet, SIGNAL);
     expect(starts.at(-1)).to.deep.equal([]);
-    expect(readdirSync(kubelet.folder)).to.deep.equal([]);
+    expect(readdirSync(kubelet.directory)).to.deep.equal([]);
     expect(await observed()).to.equal(undefined);
   });
 

@@ -3,18 +3,18 @@ import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Nomination } from "@cluster-os/replication";
 import { tokenKeyDigest, type ControllerObserved } from "../../src/roles/slurm/controller.ts";
-import type { MachineAction } from "../../src/roles/slurm/controller-role.ts";
+import type { ControllerDriverAction } from "../../src/roles/slurm/controller-role.ts";
 import type { SlurmAction, SlurmObserved } from "../../src/roles/slurm/plan.ts";
-import type { NodeSight } from "../../src/roles/slurm/node-sight.ts";
+import type { NodeQueryResult } from "../../src/roles/slurm/node-query.ts";
 import type { RoleName } from "../../src/roles/role.ts";
-import { SlurmRole, type SlurmMachine } from "../../src/roles/slurm/role.ts";
+import { SlurmRole, type SlurmDriver } from "../../src/roles/slurm/role.ts";
 import type { ManageResult } from "../../src/roles/slurm/status.ts";
 import type { SlurmState, StateObserved } from "../../src/roles/slurm/state.ts";
 import type { Renewal, SlurmKube, SlurmObjects } from "../../src/roles/slurm/objects.ts";
 import {
   BARE,
   CONFIG,
-  copy,
+  replicaState,
   fencer,
   keys,
   lease,
@@ -22,7 +22,7 @@ import {
   NEXT_KEY,
   NOW_MS,
   OTHER,
-  seen,
+  apiObjects,
   secret,
   THIRD,
   RUNNING,
@@ -33,14 +33,14 @@ import { NEVER } from "../triggers.ts";
 const SWITCH_MS = 300;
 
 /** A fake node and API that record all actions in one list. */
-class World implements SlurmMachine, SlurmKube {
+class World implements SlurmDriver, SlurmKube {
   readonly actions: string[] = [];
   slurmdRestarts = 0;
   now = 0;
-  api: SlurmObjects | undefined = seen();
+  api: SlurmObjects | undefined = apiObjects();
   machine: SlurmObserved = BARE;
   controller: Omit<ControllerObserved, "state"> = { unit: "inactive" };
-  copy: StateObserved = copy("leads");
+  copy: StateObserved = replicaState("leads");
   readonly state: SlurmState = {
     changed: NEVER,
     observe: () => this.copy,
@@ -66,7 +66,7 @@ class World implements SlurmMachine, SlurmKube {
   readonly changed = NEVER;
   readonly role = new SlurmRole({
     kube: this,
-    machine: this,
+    driver: this,
     state: this.state,
     self: async () => ME,
     selfChanged: NEVER,
@@ -114,7 +114,7 @@ class World implements SlurmMachine, SlurmKube {
   observeFencing() {
     return this.observeController();
   }
-  async actController(action: MachineAction) {
+  async applyControllerAction(action: ControllerDriverAction) {
     this.actions.push(action.kind);
     if (action.kind !== "apply-config" || this.rejection === undefined) return undefined;
     const refused = { hash: action.config.hash, message: this.rejection };
@@ -131,7 +131,7 @@ class World implements SlurmMachine, SlurmKube {
   bootTimeMs() {
     return 100_000 + this.now;
   }
-  async view(): Promise<NodeSight> {
+  async view(): Promise<NodeQueryResult> {
     return { states: ["IDLE"] };
   }
   async manage(): Promise<ManageResult> {
@@ -178,7 +178,7 @@ describe("slurm: the role", () => {
   it("extends the deadline through a majority of the replicas while the API is down", async () => {
     const world = new World();
     world.controller = RUNS;
-    world.copy = copy("leads", { heldUntil: 106_000 });
+    world.copy = replicaState("leads", { heldUntil: 106_000 });
     await world.extendByMajority();
     expect(world.actions, "before the first renewal").to.deep.equal([]);
     await world.renew();
@@ -187,7 +187,7 @@ describe("slurm: the role", () => {
     expect(world.actions.slice(2)).to.deep.equal(["extend 3 105500"]);
     await world.extendByMajority();
     expect(world.actions.slice(3), "an unchanged deadline").to.deep.equal([]);
-    world.copy = copy("leads", { heldUntil: 107_000 });
+    world.copy = replicaState("leads", { heldUntil: 107_000 });
     world.now = 10_000;
     await world.extendByMajority();
     expect(world.actions.slice(3), "a deadline that has passed").to.deep.equal([]);
@@ -195,10 +195,10 @@ describe("slurm: the role", () => {
 
   it("saves the state and releases the replicas after another node is elected", async () => {
     const world = new World();
-    world.copy = copy("leads", { heldUntil: 106_000 });
+    world.copy = replicaState("leads", { heldUntil: 106_000 });
     world.controller = RUNS;
     await world.round();
-    world.api = seen({ lease: lease({ holder: OTHER.name, epoch: 4 }) });
+    world.api = apiObjects({ lease: lease({ holder: OTHER.name, epoch: 4 }) });
     world.now += 500;
     await world.round();
     expect(world.actions.at(-1)).to.equal("stop-controller");
@@ -211,14 +211,14 @@ describe("slurm: the role", () => {
   it("extends the deadline through a majority while API objects are missing", async () => {
     const world = new World();
     world.controller = RUNS;
-    world.copy = copy("leads", { heldUntil: 106_000 });
+    world.copy = replicaState("leads", { heldUntil: 106_000 });
     await world.renew();
     for (const [api, heldUntil] of [
       [undefined, 110_000],
-      [{ ...seen(), config: undefined }, 120_000],
+      [{ ...apiObjects(), config: undefined }, 120_000],
     ] as const) {
       world.api = api;
-      world.copy = copy("leads", { heldUntil });
+      world.copy = replicaState("leads", { heldUntil });
       await world.renew();
       await world.extendByMajority();
       expect(world.actions.at(-1)).to.equal(`extend 3 ${heldUntil - 500}`);
@@ -235,7 +235,7 @@ describe("slurm: the role", () => {
 
   it("changes neither the Lease nor the deadline if another node holds the Lease", async () => {
     const world = new World();
-    world.api = seen({ lease: lease({ holder: OTHER.name }) });
+    world.api = apiObjects({ lease: lease({ holder: OTHER.name }) });
     world.controller = RUNS;
     await world.renew();
     expect(world.actions).to.deep.equal([]);
@@ -252,7 +252,7 @@ describe("slurm: the role", () => {
 
   it("stops nothing while an object is missing", async () => {
     const world = new World();
-    world.api = { ...seen(), config: undefined };
+    world.api = { ...apiObjects(), config: undefined };
     world.machine = { ...BARE, units: RUNNING };
     world.controller = RUNS;
     await world.round();
@@ -262,7 +262,7 @@ describe("slurm: the role", () => {
 
   it("renews the Lease but changes nothing until the logins are known", async () => {
     const world = new World();
-    world.api = { ...seen(), areLoginsPending: true };
+    world.api = { ...apiObjects(), areLoginsPending: true };
     world.controller = RUNS;
     await world.round();
     await world.renew();
@@ -300,7 +300,7 @@ describe("slurm: the role", () => {
     const rotating = (auth: "munge" | "slurm") => {
       const switchAt = new Date(NOW_MS + SWITCH_MS).toISOString();
       const world = new World();
-      world.api = seen({
+      world.api = apiObjects({
         auth,
         keys: keys({ next: NEXT_KEY, switchAt }),
         lease: lease({ holder: OTHER.name }),
@@ -410,7 +410,7 @@ describe("slurm: the role", () => {
     await rounds(60_000);
     const restarts = world.slurmdRestarts;
     expect(world.actions).not.to.include("reload-unit");
-    world.api = seen({ lease: lease({ epoch: 4, holder: OTHER.name }) });
+    world.api = apiObjects({ lease: lease({ epoch: 4, holder: OTHER.name }) });
     await rounds(120_000);
     expect(world.actions.filter((act) => act === "reload-unit")).to.have.length(1);
     expect(world.slurmdRestarts).to.equal(restarts);
@@ -502,7 +502,7 @@ describe("slurm: the role", () => {
 
   it("releases the Lease once a majority has the state", async () => {
     const world = new World();
-    world.api = seen({ lease: lease({ isReleaseWanted: true }) });
+    world.api = apiObjects({ lease: lease({ isReleaseWanted: true }) });
     world.controller = RUNS;
     await world.round();
     expect(world.actions).to.include("stop-controller").and.not.include("release lease");
@@ -521,10 +521,10 @@ describe("slurm: the role", () => {
   it("starts slurmctld as soon as the state is in place, and not before", async () => {
     const world = new World();
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
-    world.copy = copy("follows");
+    world.copy = replicaState("follows");
     await world.round();
     expect(world.actions).to.include("lead 3").and.not.include("start-controller");
-    world.copy = copy("takes-over");
+    world.copy = replicaState("takes-over");
     world.now += 500;
     await world.round();
     expect(world.role.report()?.slurmd?.message).to.equal(undefined);
@@ -532,7 +532,7 @@ describe("slurm: the role", () => {
     await world.round();
     expect(world.role.report()?.slurmd?.message).to.include("waiting for a majority");
     expect(world.actions).not.to.include("start-controller");
-    world.copy = copy("leads");
+    world.copy = replicaState("leads");
     world.now += 500;
     await world.round();
     expect(world.actions.at(-1)).to.equal("start-controller");
@@ -541,7 +541,7 @@ describe("slurm: the role", () => {
   it("renews the Lease for a limited time during a takeover, without extending the deadline", async () => {
     const world = new World();
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
-    world.copy = copy("takes-over");
+    world.copy = replicaState("takes-over");
     for (; world.now < 120_000; world.now += 500) await world.renew();
     expect(world.actions.every((act) => act === "renew")).to.equal(true);
     expect(world.actions).to.have.length.within(24 / 2, 24 / 1.25);
@@ -551,7 +551,9 @@ describe("slurm: the role", () => {
     const world = new World();
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     const renewedWith = async (left: number): Promise<boolean> => {
-      world.copy = copy("takes-over", { role: { kind: "candidate", epoch: 3, waitingFor: "blocks", left } });
+      world.copy = replicaState("takes-over", {
+        role: { kind: "candidate", epoch: 3, waitingFor: "blocks", left },
+      });
       const before = world.actions.length;
       // Long enough for a renewal to be due.
       world.now += 5000;
@@ -570,10 +572,10 @@ describe("slurm: the role", () => {
   it("extends the deadline as soon as the takeover is complete", async () => {
     const world = new World();
     world.controller = RUNS;
-    world.copy = copy("takes-over");
+    world.copy = replicaState("takes-over");
     world.controller = { ...RUNS, fencer: fencer({ state: "waiting", pid: 0, epoch: 0, starts: 0 }) };
     await world.renew();
-    world.copy = copy("leads");
+    world.copy = replicaState("leads");
     world.now += 500;
     await world.renew();
     expect(world.actions).to.deep.equal(["renew", "renew", "extend 3 108010"]);
@@ -593,7 +595,7 @@ describe("slurm: the role", () => {
 
     const next = new World();
     next.controller = RUNS;
-    next.api = seen({ lease: lease({ leaseSeconds: 20 }) });
+    next.api = apiObjects({ lease: lease({ leaseSeconds: 20 }) });
     const leaseDuration: unknown[] = [];
     for (next.now = 3000; next.now < 30_000; next.now += 2000) {
       await next.renew();
@@ -611,7 +613,7 @@ describe("slurm: the role", () => {
   });
 
   it("does not extend them if the node shuts down, or another node leads", async () => {
-    for (const change of [{ isGoingDown: true }, { copy: copy("outvoted") }]) {
+    for (const change of [{ isGoingDown: true }, { copy: replicaState("outvoted") }]) {
       const world = new World();
       world.controller = RUNS;
       await world.renew();
@@ -625,16 +627,16 @@ describe("slurm: the role", () => {
   it("renews at the fast pace from its election until slurmctld may run, but not forever", async () => {
     const world = new World();
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
-    world.copy = copy("takes-over");
+    world.copy = replicaState("takes-over");
     expect(await world.renew()).to.equal(100);
     world.now += 20_000;
     expect(await world.renew(), "it waits for other nodes").to.equal(500);
 
     const later = new World();
-    later.api = seen({ lease: lease({ holder: OTHER.name }) });
+    later.api = apiObjects({ lease: lease({ holder: OTHER.name }) });
     await later.renew();
     later.now += 60_000;
-    later.api = seen();
+    later.api = apiObjects();
     expect(await later.renew(), "long after it last held the Lease").to.equal(100);
 
     const quick = new World();
@@ -642,9 +644,9 @@ describe("slurm: the role", () => {
     expect([await quick.renew(), await quick.extendByMajority()], "slurmctld may run").to.deep.equal([
       500, 500,
     ]);
-    quick.api = seen({ lease: lease({ epoch: 4 }) });
+    quick.api = apiObjects({ lease: lease({ epoch: 4 }) });
     expect(await quick.renew(), "it is elected again").to.equal(100);
-    quick.api = seen({ lease: lease({ epoch: 5, holder: OTHER.name }) });
+    quick.api = apiObjects({ lease: lease({ epoch: 5, holder: OTHER.name }) });
     expect([await quick.renew(), await quick.extendByMajority()], "another node is elected").to.deep.equal([
       RESYNC_MS,
       RESYNC_MS,
@@ -664,7 +666,7 @@ describe("slurm: the role", () => {
       const run = async (ms: number) => {
         counts = { view: 0, manage: 0 };
         for (const until = world.now + ms; world.now < until;) {
-          world.api = seen({ lease: lease({ renewTime: cluster.isRenewed ? String(world.now) : "" }) });
+          world.api = apiObjects({ lease: lease({ renewTime: cluster.isRenewed ? String(world.now) : "" }) });
           Object.assign(world.api.cluster?.status ?? {}, cluster.status);
           world.now += await world.role.updateStatus(new AbortController().signal);
         }
@@ -711,10 +713,10 @@ describe("slurm: the role", () => {
 
   it("opens the replica if the Lease names the node, and applies the replica set", async () => {
     const world = new World();
-    world.copy = { kind: "closed", isKept: false };
+    world.copy = { kind: "closed", hasData: false };
     await world.maintainReplica();
-    world.copy = copy("leads");
-    world.api = seen({ lease: lease({ replicas: [ME.name] }) });
+    world.copy = replicaState("leads");
+    world.api = apiObjects({ lease: lease({ replicas: [ME.name] }) });
     await world.maintainReplica();
     expect(world.actions).to.deep.equal(["open", "replicas 1"]);
   });
@@ -746,11 +748,11 @@ describe("slurm: the role", () => {
     const acknowledged = { epoch: 3, sequence: 41 };
     world.machine = { ...BARE, units: RUNNING };
     world.controller = RUNS;
-    world.copy = copy("leads", { acknowledged });
+    world.copy = replicaState("leads", { acknowledged });
     await world.round();
     expect(world.role.report()?.controller).to.include({ running: true, replicatedSequence: 41 });
 
-    world.copy = copy("leads", { acknowledged, isStalled: true, trouble: "the disk is full" });
+    world.copy = replicaState("leads", { acknowledged, isStalled: true, trouble: "the disk is full" });
     world.now += 5000;
     await world.round();
     expect(world.role.report()?.controller)
@@ -761,8 +763,8 @@ describe("slurm: the role", () => {
 
   it("reports the replica of a node that runs no controller", async () => {
     const world = new World();
-    world.api = seen({ lease: lease({ holder: OTHER.name }) });
-    world.copy = copy("follows");
+    world.api = apiObjects({ lease: lease({ holder: OTHER.name }) });
+    world.copy = replicaState("follows");
     await world.round();
     expect(world.role.report()?.controller).to.deep.equal({
       epoch: 2,

@@ -2,14 +2,14 @@ import { expect } from "chai";
 import {
   nominationOf,
   planState,
-  standingIn,
+  replicaRoleIn,
   stateProblems,
   type StateObserved,
 } from "../../src/roles/slurm/state.ts";
-import { copy, lease, ME, OTHER, THIRD } from "./fixtures.ts";
+import { replicaState, lease, ME, OTHER, THIRD } from "./fixtures.ts";
 
-const EMPTY: StateObserved = { kind: "closed", isKept: false };
-const WITH_DATA: StateObserved = { kind: "closed", isKept: true };
+const EMPTY: StateObserved = { kind: "closed", hasData: false };
+const WITH_DATA: StateObserved = { kind: "closed", hasData: true };
 
 describe("slurm: the local replica of the state", () => {
   const open = [{ kind: "open" }];
@@ -33,23 +33,23 @@ describe("slurm: the local replica of the state", () => {
       expected: open,
     },
     { name: "opens without a Lease if it has data", state: WITH_DATA, lease: undefined, expected: open },
-    { name: "is never closed", state: copy("follows"), lease: undefined, expected: [] },
+    { name: "is never closed", state: replicaState("follows"), lease: undefined, expected: [] },
     {
       name: "applies the replica set on the holder",
-      state: copy("leads"),
+      state: replicaState("leads"),
       lease: lease({ replicas: [ME.name, THIRD.name] }),
       expected: [{ kind: "set-replicas", replicas: [ME.name, THIRD.name] }],
     },
-    { name: "applies a replica set only once", state: copy("leads"), lease: lease(), expected: [] },
+    { name: "applies a replica set only once", state: replicaState("leads"), lease: lease(), expected: [] },
     {
       name: "does not apply it on another node",
-      state: copy("follows"),
+      state: replicaState("follows"),
       lease: lease({ holder: OTHER.name, replicas: [OTHER.name] }),
       expected: [],
     },
     {
       name: "does not apply a set without the holder",
-      state: copy("leads"),
+      state: replicaState("leads"),
       lease: lease({ replicas: [OTHER.name] }),
       expected: [],
     },
@@ -63,11 +63,11 @@ describe("slurm: the local replica of the state", () => {
 
   it("has the role in an epoch that its fixture names", () => {
     for (const replicaRole of ["closed", "outvoted", "follows", "led", "takes-over", "leads"] as const)
-      expect(standingIn(3, copy(replicaRole))).to.equal(replicaRole);
+      expect(replicaRoleIn(3, replicaState(replicaRole))).to.equal(replicaRole);
   });
 
   it("only follows in this epoch if it leads an older one", () => {
-    expect(standingIn(4, copy("leads"))).to.equal("follows");
+    expect(replicaRoleIn(4, replicaState("leads"))).to.equal("follows");
   });
 
   it("starts empty only if the Lease allows it", () => {
@@ -80,15 +80,15 @@ describe("slurm: the local replica of the state", () => {
   });
 
   it("reports what a takeover waits for, and errors on any node", () => {
-    expect(stateProblems(copy("takes-over"), lease())).to.deep.equal([
+    expect(stateProblems(replicaState("takes-over"), lease())).to.deep.equal([
       "the controller's saved state: waiting for a majority",
     ]);
-    expect(stateProblems(copy("takes-over"), undefined)).to.deep.equal([]);
-    expect(stateProblems(copy("outvoted"), lease()).join()).to.include("leads controller epoch 4");
-    expect(stateProblems(copy("outvoted"), undefined)).to.deep.equal([]);
+    expect(stateProblems(replicaState("takes-over"), undefined)).to.deep.equal([]);
+    expect(stateProblems(replicaState("outvoted"), lease()).join()).to.include("leads controller epoch 4");
+    expect(stateProblems(replicaState("outvoted"), undefined)).to.deep.equal([]);
     expect(stateProblems({ ...WITH_DATA, trouble: "a disk" }, undefined)).to.deep.equal([
       "the controller's saved state: a disk",
     ]);
-    expect(stateProblems(copy("follows", { trouble: "full" }), undefined).join()).to.include("full");
+    expect(stateProblems(replicaState("follows", { trouble: "full" }), undefined).join()).to.include("full");
   });
 });

@@ -1,5 +1,5 @@
 import type { Condition, SlurmClusterSpec } from "@cluster-os/api";
-import { hasSlurm, type Machine } from "./machine.ts";
+import { hasSlurm, type NodeInfo } from "./node-info.ts";
 
 /** Where jobs are recorded, or why they are not. */
 export type AccountingMode = "Managed" | "External" | "Disabled" | "NoStorage" | "Upgrading";
@@ -12,7 +12,7 @@ type ConditionResult = Pick<Condition, "status" | "reason" | "message">;
  */
 export function accountingMode(
   { database, accounting }: Pick<SlurmClusterSpec, "database" | "accounting">,
-  nodeInfos: readonly Machine[],
+  nodeInfos: readonly NodeInfo[],
   wasManaged: boolean,
 ): AccountingMode {
   if (database !== undefined) return "External";
@@ -26,9 +26,9 @@ export function accountingMode(
 const QUEUED = "jobs run, and slurmctld queues their records";
 
 /** The condition AccountingReady; undefined if no managed database is expected. `controller` is the node on which slurmctld runs. */
-export function judgeAccounting(
+export function evaluateAccounting(
   mode: AccountingMode | undefined,
-  controller: Machine | undefined,
+  controller: NodeInfo | undefined,
 ): ConditionResult | undefined {
   const failed = (reason: string, message: string): ConditionResult => ({ status: "False", reason, message });
   if (mode === "Upgrading")

@@ -1,6 +1,6 @@
 import type { SlurmClusterSpec, SlurmClusterStatus, SlurmConfig } from "@cluster-os/api";
-import { CONFINEMENT_DRAIN, confinesJobs, type SlurmNode, type WishedDrain } from "@cluster-os/slurm";
-import { hasSlurm, takingPart, type Machine } from "./machine.ts";
+import { CONFINEMENT_DRAIN, confinesJobs, type SlurmNode, type DesiredDrain } from "@cluster-os/slurm";
+import { hasSlurm, participatingNodes, type NodeInfo } from "./node-info.ts";
 
 type Mode = NonNullable<SlurmClusterSpec["jobConfinement"]>;
 
@@ -9,7 +9,7 @@ export interface ConfinementObserved {
   /** The configuration that is currently published to the nodes. */
   readonly published: Pick<SlurmConfig, "hash" | "files"> | undefined;
   readonly status: SlurmClusterStatus | undefined;
-  readonly machines: readonly Machine[];
+  readonly nodeInfos: readonly NodeInfo[];
   readonly nodes: readonly SlurmNode[];
   /** The controller's node. */
   readonly holder: string | undefined;
@@ -30,7 +30,7 @@ const LOADING = "slurmctld to load the new configuration";
  * configuration once the last job has ended, and keeps the drains until slurmctld has loaded it.
  */
 export function planConfinement(observed: ConfinementObserved): ConfinementPlan {
-  const { published, status, machines: nodeInfos, holder } = observed;
+  const { published, status, nodeInfos, holder } = observed;
   const current = publishedMode(observed);
   const { desired = current } = observed;
   const controller = nodeInfos.find(({ name }) => name === holder)?.slurm;
@@ -55,15 +55,15 @@ function publishedMode({ published, status, desired }: ConfinementObserved): Mod
 }
 
 /** Nodes of release 0.1.0 report no topology, and would not limit the total of confined jobs. */
-function outdatedNodes({ machines: nodeInfos, nodes, holder }: ConfinementObserved): readonly string[] {
+function outdatedNodes({ nodeInfos, nodes, holder }: ConfinementObserved): readonly string[] {
   const outdated = new Set(nodes.filter(({ topology }) => !topology).map(({ name }) => name));
-  return takingPart(nodeInfos, holder)
+  return participatingNodes(nodeInfos, holder)
     .filter((node) => hasSlurm(node) && !node.isGone && outdated.has(node.name))
     .map(({ name }) => name);
 }
 
 /** No job runs, and none can start. The drains also show a job that started just after the jobs were counted. */
-function isIdle({ machines: nodeInfos, holder }: ConfinementObserved): boolean {
+function isIdle({ nodeInfos, holder }: ConfinementObserved): boolean {
   if (holder === undefined) return !nodeInfos.some(hasSlurm);
   const { jobs, nodes, drains = [] } = nodeInfos.find(({ name }) => name === holder)?.slurm?.controller ?? {};
   const emptied = drains.filter(({ drained }) => drained).length;
@@ -73,8 +73,8 @@ function isIdle({ machines: nodeInfos, holder }: ConfinementObserved): boolean {
 /** The part of the status that a switch affects. A node's other drain reason comes first. */
 export function withSwitchDrains(
   plan: ConfinementPlan | undefined,
-  drains: readonly WishedDrain[],
-  members: readonly Machine[],
+  drains: readonly DesiredDrain[],
+  members: readonly NodeInfo[],
 ): Pick<SlurmClusterStatus, "drains" | "jobConfinement"> {
   const drained = new Set(drains.map(({ node }) => node));
   const others = plan?.drainsAll === true ? members.filter(({ name }) => !drained.has(name)) : [];

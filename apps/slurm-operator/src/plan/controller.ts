@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
 import type { SlurmClusterSpec, SlurmLease } from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
-import { hasSlurm, type Machine } from "./machine.ts";
+import { hasSlurm, type NodeInfo } from "./node-info.ts";
 import {
   agreedReplicas,
   comparePositions,
-  hasCopyOf,
+  hasReplicaOf,
   hasMajority,
   isCandidate,
   rankOf,
-  wishReplicas,
+  desiredReplicas,
 } from "./replicas.ts";
 
 /** How many epochs a recovery skips. The lost nodes may have used unknown epochs, which must be older if those nodes return. */
@@ -21,13 +21,13 @@ export type ControllerAction =
 
 export interface ControllerObserved {
   readonly policy: SlurmClusterSpec["controller"];
-  readonly machines: readonly Machine[];
+  readonly nodeInfos: readonly NodeInfo[];
   /** Undefined if the Lease does not exist. */
   readonly lease: SlurmLease | undefined;
   /** The Lease was not renewed within its duration, by this process's clock. */
-  readonly isSilent: boolean;
+  readonly isExpired: boolean;
   /** The Lease has been expired for so long that a holder that is still Ready has not failed, and its replica counts. */
-  readonly isSilentLong: boolean;
+  readonly isLongExpired: boolean;
   /** The epoch that an administrator wants terminated, even if no majority of the replicas is left to start the next. */
   readonly recoverEpoch?: number;
   readonly nowMs: number;
@@ -36,7 +36,7 @@ export interface ControllerObserved {
 /** Plans the Lease so that exactly one node runs slurmctld. The choice is sticky: the controller moves only when necessary. */
 export function planController(input: ControllerObserved): ControllerAction | undefined {
   const observed = withCandidates(input);
-  const { lease, isSilent: isExpired } = observed;
+  const { lease, isExpired } = observed;
   if (lease === undefined) return bootstrap(observed);
   if (lease.holder === undefined) return elect(observed, lease, "the previous controller released its lease");
   if (isExpired) return elect(observed, lease, `${lease.holder} did not renew its lease`);
@@ -45,15 +45,15 @@ export function planController(input: ControllerObserved): ControllerAction | un
 
 /** Ignores the nodes' roles if they leave no candidate: SLURM cannot run without a controller. */
 function withCandidates(observed: ControllerObserved): ControllerObserved {
-  const { machines: nodeInfos, policy } = observed;
+  const { nodeInfos, policy } = observed;
   if (nodeInfos.some((node) => hasSlurm(node) && isCandidate(node, policy))) return observed;
-  return { ...observed, machines: nodeInfos.map((node) => ({ ...node, refusesController: false })) };
+  return { ...observed, nodeInfos: nodeInfos.map((node) => ({ ...node, refusesController: false })) };
 }
 
 /** Nominates a controller when there is no Lease. Existing replicas take precedence, because the Lease may have been deleted. */
 function bootstrap(observed: ControllerObserved): ControllerAction | undefined {
-  const { machines: nodeInfos } = observed;
-  const replicas = wishReplicas(observed, []);
+  const { nodeInfos } = observed;
+  const replicas = desiredReplicas(observed, []);
   const holder = best(observed, agreedReplicas(nodeInfos, replicas)) ?? best(observed, replicas);
   if (holder === undefined) return undefined;
   const mayFound = nodeInfos.every(({ slurm }) => slurm?.controller?.replica === undefined);
@@ -66,9 +66,9 @@ function elect(
   lease: SlurmLease,
   reason: string,
 ): ControllerAction | undefined {
-  const { machines: nodeInfos, isSilentLong: isLongExpired, recoverEpoch } = observed;
+  const { nodeInfos, isLongExpired, recoverEpoch } = observed;
   const mayFound = mayStillBootstrap(nodeInfos, lease);
-  const replicas = mayFound ? wishReplicas(observed, []) : agreedReplicas(nodeInfos, lease.replicas);
+  const replicas = mayFound ? desiredReplicas(observed, []) : agreedReplicas(nodeInfos, lease.replicas);
   if (recoverEpoch === lease.epoch && !hasMajority(nodeInfos, replicas, undefined)) return recover(observed);
   if (!hasMajority(nodeInfos, replicas, isLongExpired ? undefined : lease.holder)) return undefined;
   const holder = best(observed, replicas, lease.holder);
@@ -88,7 +88,7 @@ function recover(observed: ControllerObserved): ControllerAction | undefined {
 
 /** Creates a Lease with an epoch above any that a node reports, because the old Lease may come from an older etcd snapshot. */
 function nominate(
-  { lease: before, machines: nodeInfos, policy: { leaseSeconds } }: ControllerObserved,
+  { lease: before, nodeInfos, policy: { leaseSeconds } }: ControllerObserved,
   terms: Pick<SlurmLease, "holder" | "replicas" | "mayFound" | "isRecovery">,
   reason: string,
 ): ControllerAction {
@@ -99,10 +99,10 @@ function nominate(
 
 /** Updates the Lease of a running controller: its desired replica set and any request to step down. */
 function updateLease(observed: ControllerObserved, present: SlurmLease): ControllerAction | undefined {
-  const { machines: nodeInfos, recoverEpoch } = observed;
+  const { nodeInfos, recoverEpoch } = observed;
   const { isRecovery, ...lease } = present;
-  if (isRecovery && !nodeInfos.some((node) => hasCopyOf(node, lease.epoch))) return undefined;
-  const replicas = wishReplicas(observed, lease.replicas, lease.holder);
+  if (isRecovery && !nodeInfos.some((node) => hasReplicaOf(node, lease.epoch))) return undefined;
+  const replicas = desiredReplicas(observed, lease.replicas, lease.holder);
   const mayFound = mayStillBootstrap(nodeInfos, lease);
   const isReleaseWanted =
     lease.isReleaseWanted || recoverEpoch === lease.epoch || shouldMove(observed, lease);
@@ -116,13 +116,13 @@ function updateLease(observed: ControllerObserved, present: SlurmLease): Control
 }
 
 /** Returns whether to hand over to a replica of this epoch, because it is preferred or the holder is cordoned or no candidate. */
-function shouldMove({ policy, machines: nodeInfos }: ControllerObserved, lease: SlurmLease): boolean {
-  const isEligible = (node: Machine): boolean => !node.isCordoned && isCandidate(node, policy);
+function shouldMove({ policy, nodeInfos }: ControllerObserved, lease: SlurmLease): boolean {
+  const isEligible = (node: NodeInfo): boolean => !node.isCordoned && isCandidate(node, policy);
   const staying = agreedReplicas(nodeInfos, lease.replicas).filter(
     (name) => name !== lease.holder && lease.replicas.includes(name),
   );
   const ready = nodeInfos.filter(
-    (one) => one.isReady && isEligible(one) && staying.includes(one.name) && hasCopyOf(one, lease.epoch),
+    (one) => one.isReady && isEligible(one) && staying.includes(one.name) && hasReplicaOf(one, lease.epoch),
   );
   const holder = nodeInfos.find(({ name }) => name === lease.holder);
   if (holder && !isEligible(holder) && ready.length > 0) return true;
@@ -131,7 +131,7 @@ function shouldMove({ policy, machines: nodeInfos }: ControllerObserved, lease: 
 }
 
 /** Returns whether bootstrapping is still allowed, which it is until any node reports a replica. */
-function mayStillBootstrap(nodeInfos: readonly Machine[], { mayFound }: SlurmLease): boolean {
+function mayStillBootstrap(nodeInfos: readonly NodeInfo[], { mayFound }: SlurmLease): boolean {
   return mayFound && nodeInfos.every(({ slurm }) => slurm?.controller?.replica === undefined);
 }
 
@@ -147,7 +147,7 @@ function best(
 }
 
 /** Returns the nodes that could run slurmctld now, ordered by newest replica, then preference, then name. */
-function ranked({ policy, machines: nodeInfos }: ControllerObserved): readonly Machine[] {
+function ranked({ policy, nodeInfos }: ControllerObserved): readonly NodeInfo[] {
   return nodeInfos
     .filter((node) => node.isReady && hasSlurm(node))
     .toSorted(

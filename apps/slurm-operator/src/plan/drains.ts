@@ -1,18 +1,18 @@
 import { SLURM_REASON_OWNER } from "@cluster-os/api";
-import type { WishedDrain } from "@cluster-os/slurm";
-import type { Machine } from "./machine.ts";
+import type { DesiredDrain } from "@cluster-os/slurm";
+import type { NodeInfo } from "./node-info.ts";
 
 /**
  * The nodes on which no new job should start. Running jobs continue, and a node that is no longer listed is resumed. `behind`
  * names the nodes that lack the newest key.
  */
 export function desiredDrains(
-  members: readonly Machine[],
-  all: readonly Machine[],
+  members: readonly NodeInfo[],
+  all: readonly NodeInfo[],
   behind: readonly string[],
-): WishedDrain[] {
+): DesiredDrain[] {
   const isOutage = isStorageOutage(all);
-  const isAnyReporting = members.some(({ isSilent: isUnresponsive }) => isUnresponsive !== true);
+  const isAnyReporting = members.some(({ isUnresponsive }) => isUnresponsive !== true);
   return members.flatMap((node) => {
     const why =
       whyDrained(node, behind) ??
@@ -23,7 +23,7 @@ export function desiredDrains(
   });
 }
 
-function whyDrained(node: Machine, behind: readonly string[]): string | undefined {
+function whyDrained(node: NodeInfo, behind: readonly string[]): string | undefined {
   if (node.isGone) return "the node has left the cluster";
   if (node.isCordoned) return "cordoned in Kubernetes";
   if (node.isExcluded) return "lacks the nodeLabels, and stays until the controller has moved";
@@ -32,20 +32,17 @@ function whyDrained(node: Machine, behind: readonly string[]): string | undefine
 }
 
 /** SLURM would send jobs to a dead node for minutes. If all nodes are unresponsive, the API is at fault. */
-function whyUnhealthy(
-  { isSilent: isUnresponsive, slurm }: Machine,
-  isAnyReporting: boolean,
-): string | undefined {
+function whyUnhealthy({ isUnresponsive, slurm }: NodeInfo, isAnyReporting: boolean): string | undefined {
   return isUnresponsive === true && isAnyReporting ? "the node has stopped reporting" : slurm?.healthProblem;
 }
 
-function whyWithoutHomes({ storageProblem }: Machine, isOutage: boolean): string | undefined {
+function whyWithoutHomes({ storageProblem }: NodeInfo, isOutage: boolean): string | undefined {
   if (storageProblem === "Copying") return "copying local home directories";
   return storageProblem === "MountFailed" && !isOutage ? "cannot mount the shared file system" : undefined;
 }
 
 /** No node that is up can use the file system. A node cannot always tell this from a fault of its own. */
-function isStorageOutage(nodeInfos: readonly Machine[]): boolean {
+function isStorageOutage(nodeInfos: readonly NodeInfo[]): boolean {
   return nodeInfos
     .filter(({ isReady, hasStorage }) => isReady && hasStorage === true)
     .every(({ storageProblem }) => storageProblem === "MountFailed" || storageProblem === "Unavailable");

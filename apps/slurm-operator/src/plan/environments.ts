@@ -4,7 +4,7 @@ import {
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
-import type { Machine } from "./machine.ts";
+import type { NodeInfo } from "./node-info.ts";
 
 /** The version that a node needs to take jobs. Deleting an environment that cannot be mounted resumes the nodes. */
 export function requiredVersionOf({ metadata, status }: SoftwareEnvironmentObject): string | undefined {
@@ -13,7 +13,7 @@ export function requiredVersionOf({ metadata, status }: SoftwareEnvironmentObjec
 
 /** The old versions that unfinished jobs name. As with defaults, those of a deleted environment are not required. */
 export function oldVersionsInUse(
-  nodeInfos: readonly Pick<Machine, "isReady" | "slurm">[],
+  nodeInfos: readonly Pick<NodeInfo, "isReady" | "slurm">[],
   environments: readonly SoftwareEnvironmentObject[],
 ): string[] {
   const used = nodeInfos.flatMap(({ isReady, slurm }) =>

@@ -1,5 +1,5 @@
 import type { SlurmKeys } from "@cluster-os/api";
-import type { Machine } from "./machine.ts";
+import type { NodeInfo } from "./node-info.ts";
 
 /** How far ahead the key switch is scheduled, so that every node-agent learns of it in time. */
 const NOTICE_MS = 5000;
@@ -24,7 +24,7 @@ export interface KeysObserved {
   readonly asked: string;
   /** Digest of the names of all revoked nodes. */
   readonly revocations: string;
-  readonly machines: readonly Machine[];
+  readonly nodeInfos: readonly NodeInfo[];
   readonly nowMs: number;
   readonly patience: number;
 }
@@ -46,13 +46,13 @@ export function planKeys(observed: KeysObserved): KeysAction | undefined {
     if (keys.revocations !== revocations)
       return { kind: "stage", generation: next.generation + 1, reason: "a node was revoked" };
     const late = overdue(observed);
-    const waiting = lacking(observed.machines, ({ next: staged }) => staged === next.generation);
+    const waiting = lacking(observed.nodeInfos, ({ next: staged }) => staged === next.generation);
     if (waiting.some((name) => !late.includes(name))) return undefined;
     return { kind: "switch", at: new Date(nowMs + NOTICE_MS * patience).toISOString() };
   }
   const sinceMs = nowMs - Date.parse(switchAt);
   if (sinceMs < (observed.auth === "slurm" ? OVERLAP_MS * patience : 0)) return undefined;
-  const waiting = lacking(observed.machines, ({ current: signing }) => signing === next.generation);
+  const waiting = lacking(observed.nodeInfos, ({ current: signing }) => signing === next.generation);
   return waiting.length === 0 || sinceMs >= PATIENCE_MS * patience ? { kind: "promote" } : undefined;
 }
 
@@ -66,11 +66,11 @@ function whyRotate(
   return ageMs >= rotationSeconds * 1000 ? "the rotation interval has elapsed" : undefined;
 }
 
-type Generations = NonNullable<NonNullable<Machine["slurm"]>["keyGenerations"]>;
+type Generations = NonNullable<NonNullable<NodeInfo["slurm"]>["keyGenerations"]>;
 
 /** Returns the names of the ready SLURM nodes whose key generations do not satisfy `has`. */
 export function lacking(
-  nodeInfos: readonly Machine[],
+  nodeInfos: readonly NodeInfo[],
   has: (generations: Generations) => boolean,
 ): readonly string[] {
   return nodeInfos
@@ -78,14 +78,14 @@ export function lacking(
     .map(({ name }) => name);
 }
 
-type KeyDistribution = Pick<KeysObserved, "keys" | "machines" | "nowMs" | "patience">;
+type KeyDistribution = Pick<KeysObserved, "keys" | "nodeInfos" | "nowMs" | "patience">;
 
 /**
  * Returns the nodes that still have an older key after being ready for a minute since the newest was created. They are drained
  * and avoided as controllers. A node without any key is not listed, because its slurmd starts only once it has the newest.
  */
-export function leftBehind(observed: KeyDistribution): readonly string[] {
-  const keyless = observed.machines.filter(({ slurm }) => slurm?.keyGenerations === undefined);
+export function nodesWithStaleKey(observed: KeyDistribution): readonly string[] {
+  const keyless = observed.nodeInfos.filter(({ slurm }) => slurm?.keyGenerations === undefined);
   return overdue(observed).filter((name) => keyless.every((node) => node.name !== name));
 }
 
@@ -93,7 +93,7 @@ export function leftBehind(observed: KeyDistribution): readonly string[] {
  * Returns all nodes that lack the newest key after that time. A rotation does not wait for them, as the old key may be
  * compromised.
  */
-function overdue({ keys, machines: nodeInfos, nowMs, patience }: KeyDistribution): readonly string[] {
+function overdue({ keys, nodeInfos, nowMs, patience }: KeyDistribution): readonly string[] {
   if (keys === undefined) return [];
   const { generation, madeAt } = keys.next ?? keys.current;
   const present = nodeInfos.filter(
@@ -103,7 +103,7 @@ function overdue({ keys, machines: nodeInfos, nowMs, patience }: KeyDistribution
 }
 
 /** Returns the milliseconds until the next time-based rotation step may be due. */
-export function nextKeysLookMs({ keys, rotationSeconds, nowMs, patience }: KeysObserved): number | undefined {
+export function keysRequeueMs({ keys, rotationSeconds, nowMs, patience }: KeysObserved): number | undefined {
   if (keys === undefined) return undefined;
   if (keys.switchAt !== undefined)
     return Math.max(1000, Math.min(Date.parse(keys.switchAt) - nowMs, PATIENCE_MS * patience));

@@ -1,14 +1,14 @@
 import type { MpiNetworkStatus } from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
-import { hasSlurm, type Machine } from "./machine.ts";
+import { hasSlurm, type NodeInfo } from "./node-info.ts";
 
 /**
  * The status for `mpiNetwork: Direct`. All ranks of a job must use one network, so MPI stays on the mesh unless every node has an
  * address in the same subnet. An unresponsive node's address is not admitted, because DHCP may have reassigned it.
  */
-export function planMpiNetwork(members: readonly Machine[]): MpiNetworkStatus {
+export function planMpiNetwork(members: readonly NodeInfo[]): MpiNetworkStatus {
   const nodes = members
-    .filter((node) => hasSlurm(node) && !node.isGone && node.isSilent !== true)
+    .filter((node) => hasSlurm(node) && !node.isGone && node.isUnresponsive !== true)
     .toSorted((left, right) => compareText(left.name, right.name))
     .map(({ name, slurm }) => ({ name, lans: slurm?.lanAddresses ?? [] }));
   const all = nodes.flatMap(({ lans }) => lans);

@@ -1,14 +1,14 @@
 /** Determines the current and the desired replica set for the controller's state. */
 import type { ReplicaPosition, SlurmClusterSpec } from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
-import { hasLabels, hasSlurm, type Machine } from "./machine.ts";
+import { hasLabels, hasSlurm, type NodeInfo } from "./node-info.ts";
 
 /** A replica that is not ready for this many milliseconds is replaced. */
 const REPLACE_AFTER_MS = 300_000;
 
 interface ReplicasObserved {
   readonly policy: SlurmClusterSpec["controller"];
-  readonly machines: readonly Machine[];
+  readonly nodeInfos: readonly NodeInfo[];
   readonly nowMs: number;
 }
 
@@ -16,7 +16,10 @@ interface ReplicasObserved {
  * Returns the replica set whose majority counts: the one that the newest replica reports, or `desired` if there is none. The
  * Lease holds only the desired set, which the replicas converge on one node at a time, and only while they have a majority.
  */
-export function agreedReplicas(nodeInfos: readonly Machine[], desired: readonly string[]): readonly string[] {
+export function agreedReplicas(
+  nodeInfos: readonly NodeInfo[],
+  desired: readonly string[],
+): readonly string[] {
   const [newest] = nodeInfos
     .flatMap(({ slurm }) => slurm?.controller ?? [])
     .toSorted((one, other) => comparePositions(other.replica, one.replica));
@@ -24,13 +27,13 @@ export function agreedReplicas(nodeInfos: readonly Machine[], desired: readonly 
 }
 
 /** Returns whether a node reports a replica from this epoch. */
-export function hasCopyOf({ slurm }: Machine, epoch: number): boolean {
+export function hasReplicaOf({ slurm }: NodeInfo, epoch: number): boolean {
   return slurm?.controller?.replica?.epoch === epoch;
 }
 
 /** Returns whether more than half of the replicas are ready. `expiredHolder` counts only if it is the only replica. */
 export function hasMajority(
-  nodeInfos: readonly Machine[],
+  nodeInfos: readonly NodeInfo[],
   replicas: readonly string[],
   expiredHolder: string | undefined,
 ): boolean {
@@ -43,13 +46,13 @@ export function hasMajority(
 }
 
 /** Returns the desired replica set, sorted. It retains current replicas unless they have failed, and prefers an odd size. */
-export function wishReplicas(
-  { policy, machines: nodeInfos, nowMs }: ReplicasObserved,
+export function desiredReplicas(
+  { policy, nodeInfos, nowMs }: ReplicasObserved,
   present: readonly string[],
   holder?: string,
 ): readonly string[] {
   const candidates = nodeInfos.filter((node) => hasSlurm(node) && isCandidate(node, policy));
-  const isRetained = ({ name, isReady, isGone, since }: Machine): boolean =>
+  const isRetained = ({ name, isReady, isGone, since }: NodeInfo): boolean =>
     name === holder || (present.includes(name) && (isReady || (!isGone && nowMs - since < REPLACE_AFTER_MS)));
   const ranked = candidates
     .filter((node) => isRetained(node) || node.isReady)
@@ -79,12 +82,12 @@ export function wishReplicas(
  * replica that is not ready, or else the least preferred one.
  */
 function withPreferred(
-  chosen: readonly Machine[],
-  ranked: readonly Machine[],
+  chosen: readonly NodeInfo[],
+  ranked: readonly NodeInfo[],
   preference: readonly string[],
   holder: string | undefined,
-): readonly Machine[] {
-  const rank = ({ name }: Pick<Machine, "name">): number => rankOf(preference, name);
+): readonly NodeInfo[] {
+  const rank = ({ name }: Pick<NodeInfo, "name">): number => rankOf(preference, name);
   const [first] = ranked
     .filter(({ isReady, isCordoned }) => isReady && !isCordoned)
     .toSorted((one, other) => rank(one) - rank(other));
@@ -103,7 +106,7 @@ function withPreferred(
 
 /** Returns whether the spec allows a node to run the controller. */
 export function isCandidate(
-  node: Machine,
+  node: NodeInfo,
   { candidates, candidateLabels }: SlurmClusterSpec["controller"],
 ): boolean {
   if (node.isExcluded || node.refusesController === true) return false;

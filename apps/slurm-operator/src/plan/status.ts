@@ -9,21 +9,21 @@ import {
   type SlurmKeys,
   type SlurmLease,
 } from "@cluster-os/api";
-import { judgeAccounting, type AccountingMode } from "./accounting.ts";
+import { evaluateAccounting, type AccountingMode } from "./accounting.ts";
 import { withSwitchDrains, type ConfinementPlan } from "./confinement.ts";
 import { desiredDrains } from "./drains.ts";
 import { lacking } from "./keys.ts";
-import { hasSlurm, takingPart, type Machine } from "./machine.ts";
+import { hasSlurm, participatingNodes, type NodeInfo } from "./node-info.ts";
 import { planMpiNetwork } from "./mpi-network.ts";
-import { agreedReplicas, hasCopyOf, hasMajority } from "./replicas.ts";
+import { agreedReplicas, hasReplicaOf, hasMajority } from "./replicas.ts";
 
 export interface StatusObserved {
   readonly before: SlurmClusterStatus | undefined;
   readonly generation: number;
-  readonly machines: readonly Machine[];
+  readonly nodeInfos: readonly NodeInfo[];
   readonly lease: SlurmLease | undefined;
-  readonly isSilent: boolean;
-  readonly isSilentLong: boolean;
+  readonly isExpired: boolean;
+  readonly isLongExpired: boolean;
   readonly config: Pick<SlurmConfig, "hash"> | undefined;
   /** Why the spec could not be rendered. */
   readonly configError: string | undefined;
@@ -53,14 +53,14 @@ const result = (status: ConditionResult["status"], reason: string, message: stri
 
 /** Computes the complete status from the observed state. Preserves the conditions' transition times. */
 export function planStatus(observed: StatusObserved): SlurmClusterStatus {
-  const { before, generation, machines: nodeInfos, lease, config, keys, nowIso } = observed;
+  const { before, generation, nodeInfos, lease, config, keys, nowIso } = observed;
   const holder = nodeInfos.find(({ name }) => name === lease?.holder);
   const reported = holder?.slurm?.controller;
-  const isCurrent = reported?.running === true && reported.epoch === lease?.epoch && !observed.isSilent;
+  const isCurrent = reported?.running === true && reported.epoch === lease?.epoch && !observed.isExpired;
   const { nodes, jobs } = isCurrent ? reported : {};
   const isSameEpoch = before?.activeController?.epoch === lease?.epoch;
   const since = isSameEpoch ? before?.activeController?.since : nowIso;
-  const members = takingPart(nodeInfos, lease?.holder);
+  const members = participatingNodes(nodeInfos, lease?.holder);
   const drains = desiredDrains(members, nodeInfos, observed.behind);
   return {
     ...(lease && {
@@ -94,7 +94,7 @@ export function planStatus(observed: StatusObserved): SlurmClusterStatus {
   };
 }
 
-function replicaOf(name: string, nodeInfos: readonly Machine[]) {
+function replicaOf(name: string, nodeInfos: readonly NodeInfo[]) {
   const node = nodeInfos.find((one) => one.name === name);
   const { epoch, replica } = node?.slurm?.controller ?? {};
   return {
@@ -105,7 +105,7 @@ function replicaOf(name: string, nodeInfos: readonly Machine[]) {
   };
 }
 
-function keysStatus({ current, next, switchAt }: SlurmKeys, nodeInfos: readonly Machine[]) {
+function keysStatus({ current, next, switchAt }: SlurmKeys, nodeInfos: readonly NodeInfo[]) {
   return {
     current: current.generation,
     madeAt: current.madeAt,
@@ -119,7 +119,7 @@ function keysStatus({ current, next, switchAt }: SlurmKeys, nodeInfos: readonly 
 
 function conditionsOf(
   observed: StatusObserved,
-  holder: Machine | undefined,
+  holder: NodeInfo | undefined,
   isCurrent: boolean,
 ): readonly (readonly [SlurmClusterCondition | typeof ACCOUNTING, ConditionResult | undefined])[] {
   const available = evaluateController(observed, isCurrent);
@@ -140,12 +140,12 @@ function conditionsOf(
     ["FailoverReady", evaluateFailover(observed)],
     ["ConfigApplied", applied],
     ["KeysSynced", evaluateKeys(observed)],
-    [ACCOUNTING, judgeAccounting(observed.accounting, isCurrent ? holder : undefined)],
+    [ACCOUNTING, evaluateAccounting(observed.accounting, isCurrent ? holder : undefined)],
   ];
 }
 
 function evaluateController(
-  { machines: nodeInfos, lease, isSilent: isExpired, isSilentLong: isLongExpired }: StatusObserved,
+  { nodeInfos, lease, isExpired, isLongExpired }: StatusObserved,
   isCurrent: boolean,
 ): ConditionResult {
   if (!lease && !nodeInfos.some(hasSlurm))
@@ -174,20 +174,17 @@ function recoveryAdvice(replicas: readonly string[], { epoch }: SlurmLease): str
 }
 
 /** Returns the replica set, and those of its members that are ready and have a replica from this epoch. */
-function replicaCoverage({
-  machines: nodeInfos,
-  lease,
-}: StatusObserved): Record<"all" | "have", readonly string[]> {
+function replicaCoverage({ nodeInfos, lease }: StatusObserved): Record<"all" | "have", readonly string[]> {
   if (!lease) return { all: [], have: [] };
   const all = agreedReplicas(nodeInfos, lease.replicas);
   const have = all.filter((name) =>
-    nodeInfos.some((one) => one.name === name && one.isReady && hasCopyOf(one, lease.epoch)),
+    nodeInfos.some((one) => one.name === name && one.isReady && hasReplicaOf(one, lease.epoch)),
   );
   return { all, have };
 }
 
 /** The replicas' epochs do not show that the controller's node has stopped sending them its changes. */
-function evaluateStall({ machines: nodeInfos, lease }: StatusObserved): ConditionResult | undefined {
+function evaluateStall({ nodeInfos, lease }: StatusObserved): ConditionResult | undefined {
   const holder = nodeInfos.find(({ name }) => name === lease?.holder);
   const controller = holder?.slurm?.controller;
   if (!holder?.isReady || !controller?.running || controller.epoch !== lease?.epoch) return undefined;
@@ -200,7 +197,7 @@ function evaluateStall({ machines: nodeInfos, lease }: StatusObserved): Conditio
 }
 
 function evaluateReplicas(observed: StatusObserved): ConditionResult {
-  const { machines: nodeInfos, lease } = observed;
+  const { nodeInfos, lease } = observed;
   const { all, have } = replicaCoverage(observed);
   const text = `${have.length} of ${all.length} replicas have the state of this controller epoch`;
   if (have.length * 2 > all.length) return evaluateStall(observed) ?? result("True", "Majority", text);
@@ -229,7 +226,7 @@ function evaluateFailover(observed: StatusObserved): ConditionResult {
 
 function evaluateConfig(
   { config, configError }: StatusObserved,
-  holder: Machine | undefined,
+  holder: NodeInfo | undefined,
 ): ConditionResult {
   if (configError !== undefined) return result("False", "Invalid", configError);
   const rejected = holder?.slurm?.configRefused;
@@ -245,7 +242,7 @@ function evaluateConfig(
   return result("False", "Pending", "slurmctld has not loaded the current configuration yet");
 }
 
-function evaluateKeys({ keys, machines: nodeInfos, lease, behind }: StatusObserved): ConditionResult {
+function evaluateKeys({ keys, nodeInfos, lease, behind }: StatusObserved): ConditionResult {
   if (keys === undefined) return result("False", "NoKeys", "the keys are missing or unreadable");
   const { current, next, switchAt } = keys;
   if (behind.length > 0) {
@@ -255,7 +252,7 @@ function evaluateKeys({ keys, machines: nodeInfos, lease, behind }: StatusObserv
   }
   const signing = [current.generation, ...(next && switchAt !== undefined ? [next.generation] : [])];
   const missing = lacking(
-    takingPart(nodeInfos, lease?.holder),
+    participatingNodes(nodeInfos, lease?.holder),
     (found) => found.current !== undefined && signing.includes(found.current),
   );
   if (missing.length > 0) return result("False", "Missing", `${missing.join(", ")} do not have the key`);

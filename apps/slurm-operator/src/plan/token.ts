@@ -29,7 +29,7 @@ export interface TokenObserved {
   /** The generation of the SlurmCluster's keys, or undefined if there are none. */
   readonly keyGeneration: number | undefined;
   /** The key generation that slurmctld verifies tokens with, or undefined while no running slurmctld reports one. */
-  readonly believedGeneration: number | undefined;
+  readonly loadedKeyGeneration: number | undefined;
   readonly nowMs: number;
   /** The API server's error message if the Secret could not be written. */
   readonly problem?: string;
@@ -40,7 +40,7 @@ export interface TokenPlan {
   readonly claims: TokenClaims | "nothing" | undefined;
   readonly status: SlurmTokenStatus;
   /** Milliseconds until the token must be renewed. */
-  readonly lookAgainMs: number | undefined;
+  readonly requeueAfterMs: number | undefined;
 }
 
 /** The reason and message of the Ready condition. */
@@ -88,7 +88,7 @@ export function planToken(observed: TokenObserved): TokenPlan {
         : conditions(observed, "False", pending(user, keyGeneration)),
       observedGeneration: generation,
     },
-    lookAgainMs: Math.max(1000, renewalMs(claims) - nowMs),
+    requeueAfterMs: Math.max(1000, renewalMs(claims) - nowMs),
   };
 }
 
@@ -96,11 +96,7 @@ export function planToken(observed: TokenObserved): TokenPlan {
  * Returns whether slurmctld accepts tokens of the current key generation. While it does not report, the previous result stands,
  * because a controller that moves receives the key before it starts.
  */
-function isKeyLoaded({
-  before,
-  keyGeneration,
-  believedGeneration: loadedKeyGeneration,
-}: TokenObserved): boolean {
+function isKeyLoaded({ before, keyGeneration, loadedKeyGeneration }: TokenObserved): boolean {
   if (loadedKeyGeneration !== undefined) return loadedKeyGeneration === keyGeneration;
   const ready = before?.conditions?.find(({ type }) => type === "Ready");
   return before?.keyGeneration === keyGeneration && ready?.status === "True";
@@ -186,12 +182,12 @@ function notIssued(observed: TokenObserved, why: ReadyReason): TokenPlan {
       conditions: conditions(observed, "False", why),
       observedGeneration: generation,
     },
-    lookAgainMs: undefined,
+    requeueAfterMs: undefined,
   };
 }
 
 /** Returns the status to write before the first token, so that the token is tracked even if the operator is interrupted. */
-export function beginning(observed: TokenObserved, { user }: TokenClaims): SlurmTokenStatus {
+export function issuingStatus(observed: TokenObserved, { user }: TokenClaims): SlurmTokenStatus {
   const why = { reason: "Issuing", message: `creating a token for ${user}` };
   return {
     user,

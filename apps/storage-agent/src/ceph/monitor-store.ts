@@ -13,7 +13,7 @@ import {
 import { exists, makeDirectory, readText } from "../drivers/files.ts";
 import { clustersWithData } from "./local-data.ts";
 import { handOver, loginAs, runLocal, withCeph, type CephNode } from "./node.ts";
-import { demand } from "./queries.ts";
+import { sendOrThrow } from "./queries.ts";
 
 const SECRET = { mode: 0o600 };
 
@@ -30,7 +30,7 @@ export async function publishMonitorKey(node: CephNode): Promise<void> {
 }
 
 /** Creates a new Ceph cluster whose only monitor is this node. */
-export async function foundCluster(node: CephNode): Promise<void> {
+export async function createCluster(node: CephNode): Promise<void> {
   const { fsid, node: self } = node.desired();
   const [existing] = await clustersWithData(node.roots);
   if (existing !== undefined || (await exists(`${node.layout.data("mon")}.removed`)))
@@ -94,7 +94,7 @@ export async function issueKeys(node: CephNode): Promise<void> {
   await withCeph(node, loginAs(node, MONITOR_ENTITY.name), async (send) => {
     const save = async ({ name, caps }: CephEntity, path: string): Promise<boolean> => {
       const command = cephCommand("auth get-or-create", { entity: name, caps: Object.entries(caps).flat() });
-      return writeFileIfChanged(path, (await demand(send, command)).toString("utf8"), SECRET);
+      return writeFileIfChanged(path, (await sendOrThrow(send, command)).toString("utf8"), SECRET);
     };
     for (const entity of [entities.admin, entities.quota]) await save(entity, layout.keyring(entity.name));
     for (const daemon of ["mgr", "mds"] as const) {
@@ -106,7 +106,7 @@ export async function issueKeys(node: CephNode): Promise<void> {
 }
 
 /** Keeps the store of a removed monitor under another name, and deletes its keys. */
-export async function setStoreAside(node: CephNode): Promise<void> {
+export async function archiveStore(node: CephNode): Promise<void> {
   const { layout, roots } = node;
   const { admin, quota } = monitorEntities(node.desired().node.name);
   const aside = `${layout.data("mon")}.removed`;

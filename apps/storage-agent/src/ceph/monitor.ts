@@ -4,7 +4,7 @@ import {
   addressOfMonitor,
   cephCommand,
   isMonitorRemoved,
-  isTurnToJoin,
+  mayJoinNow,
   MonDump,
   MONITOR_ENTITY,
   monitorHosts,
@@ -14,15 +14,15 @@ import { exists } from "../drivers/files.ts";
 import { CephConnectError, type CephLogin } from "../host.ts";
 import { Daemon } from "./daemon.ts";
 import {
-  foundCluster,
+  createCluster,
   issueKeys,
   joinCluster,
   publishMonitorKey,
-  setStoreAside,
+  archiveStore,
   writeMonitorKeyring,
 } from "./monitor-store.ts";
 import { BUSY_MS, clientLogin, IDLE_MS, loginAs, withCeph, type CephNode } from "./node.ts";
-import { demand, query } from "./queries.ts";
+import { sendOrThrow, query } from "./queries.ts";
 
 /** How often a monitor without a quorum checks whether it has been removed. */
 const REMOVAL_CHECK_MS = 15_000;
@@ -85,7 +85,7 @@ export class Monitor {
       if (await exists(`${layout.data(daemon)}/keyring`)) await this.#daemons[daemon].start();
 
     this.#status = MonStatus.safeParse(
-      await host.askDaemon(layout.socket("mon"), "mon_status", 5_000 * patience),
+      await host.queryDaemon(layout.socket("mon"), "mon_status", 5_000 * patience),
     ).data;
     if (this.#status?.state !== "leader" && this.#status?.state !== "peon") return this.#withoutQuorum();
     this.#state = "InQuorum";
@@ -101,7 +101,7 @@ export class Monitor {
     const { clock, logger } = this.#node;
     const desired = this.#node.desired();
     if (desired.founder === desired.node.name) {
-      await foundCluster(this.#node);
+      await createCluster(this.#node);
       logger.info("created the Ceph cluster", { fsid: desired.fsid });
       return true;
     }
@@ -110,12 +110,12 @@ export class Monitor {
       this.#searching(loginAs(this.#node, MONITOR_ENTITY.name)),
       async (send) => {
         this.#waitingSince ??= clock.now();
-        const isTurn = isTurnToJoin(
+        const isTurn = mayJoinNow(
           desired,
           await query(send, "mon dump", MonDump),
           clock.now() - this.#waitingSince,
         );
-        return isTurn ? demand(send, cephCommand("mon getmap")) : undefined;
+        return isTurn ? sendOrThrow(send, cephCommand("mon getmap")) : undefined;
       },
     );
     if (map === undefined) return false;
@@ -151,7 +151,7 @@ export class Monitor {
     this.#nextRemovalCheck = undefined;
     if (map === undefined || !isMonitorRemoved(this.#node.desired(), this.#status, map)) return 0;
     await this.stop();
-    await setStoreAside(this.#node);
+    await archiveStore(this.#node);
     logger.info("Ceph has removed this node's monitor; its store was set aside");
     return 0;
   }

@@ -90,7 +90,7 @@ export class Osd {
     await writeFileIfChanged(`${roots.state}/osd.env`, `OSD_ID=${record.id}\n`, { mode: 0o644 });
     await this.#daemon.start();
     const status = OsdStatus.safeParse(
-      await host.askDaemon(layout.socket("osd"), "status", 5_000 * patience),
+      await host.queryDaemon(layout.socket("osd"), "status", 5_000 * patience),
     ).data;
     if (status?.state === "active") {
       this.#state = "Up";

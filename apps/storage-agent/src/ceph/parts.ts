@@ -3,7 +3,7 @@ import { distinct, type Trigger } from "@cluster-os/reconcile";
 import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import { clientEntity, monitorEntities } from "@cluster-os/storage";
 import { makeDirectory } from "../drivers/files.ts";
-import { MountKeeper } from "../mount/keeper.ts";
+import { MountReconciler } from "../mount/reconciler.ts";
 import { LockRecovery } from "../mount/lost-locks.ts";
 import { watchOpenFiles } from "../mount/open-files.ts";
 import { prepareNode, writeConfiguration } from "./configuration.ts";
@@ -31,7 +31,7 @@ export interface CephParts {
   readonly monitor: Monitor;
   readonly osd: Osd;
   readonly leader: Leader;
-  readonly mount: MountKeeper;
+  readonly mount: MountReconciler;
   adminRoot(): string | undefined;
   configure(): Promise<void>;
   readonly loops: readonly LoopSpec[];
@@ -48,14 +48,14 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
   const isLeading = (): boolean => monitor.isLeader() && !isDisabled();
   const leader = new Leader(node, isLeading);
   const monitorAddresses = (): string[] => monitor.addresses();
-  const mount = new MountKeeper(node, {
+  const mount = new MountReconciler(node, {
     target: { name: "shared", path: options.mountPoint, entity: clientEntity(name).name },
     monitorAddresses,
     beforeUnmount: () => options.beforeUnmount(),
   });
   const locks = new LockRecovery(node);
   const adminPath = `${roots.run}/admin/root`;
-  const admin = new MountKeeper(node, {
+  const admin = new MountReconciler(node, {
     target: { name: "admin", path: adminPath, entity: monitorEntities(name).quota.name },
     monitorAddresses,
     beforeUnmount: async () => {},

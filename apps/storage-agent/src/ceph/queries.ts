@@ -18,14 +18,14 @@ import type { z } from "zod";
 import type { CephSend } from "../host.ts";
 
 /** The output of a command that must succeed. */
-export async function demand(send: CephSend, command: CephCommand): Promise<Buffer> {
+export async function sendOrThrow(send: CephSend, command: CephCommand): Promise<Buffer> {
   const { code, output, message } = await send(command);
   if (code !== 0) throw new Error(`Ceph refused "${command.arguments.prefix}" (${code}): ${message}`);
   return output;
 }
 
 export async function query<T>(send: CephSend, prefix: string, schema: z.ZodType<T>): Promise<T> {
-  return parse(prefix, await demand(send, cephCommand(prefix, { format: "json" })), schema);
+  return parse(prefix, await sendOrThrow(send, cephCommand(prefix, { format: "json" })), schema);
 }
 
 function parse<T>(prefix: string, output: Buffer, schema: z.ZodType<T>): T {

@@ -2,7 +2,7 @@ import { connect } from "node:net";
 import type { DaemonArguments } from "../host.ts";
 
 /** Ceph's admin socket takes a JSON command that ends in a zero byte, and responds with a 32-bit length and that many bytes. */
-export function askAdminSocket(
+export function queryAdminSocket(
   path: string,
   prefix: string,
   timeoutMs: number,

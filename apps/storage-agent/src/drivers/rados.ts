@@ -5,7 +5,7 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { z } from "zod";
-import { CephConnectError, type CephAnswer, type CephConnection, type CephLogin } from "../host.ts";
+import { CephConnectError, type CephResponse, type CephConnection, type CephLogin } from "../host.ts";
 
 /** One JSON line in, one out. The first request is the login. */
 const RELAY = `
@@ -42,7 +42,7 @@ export async function connectRados(login: CephLogin): Promise<CephConnection> {
   child.stderr.on("data", (chunk: Buffer) => (problem = (problem + chunk.toString("utf8")).slice(-300)));
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
 
-  const exchange = async (request: object): Promise<CephAnswer | undefined> => {
+  const exchange = async (request: object): Promise<CephResponse | undefined> => {
     // librados has timeouts of its own, but not in every state.
     const timer = setTimeout(() => child.kill("SIGKILL"), 2 * timeoutMs);
     child.stdin.write(`${JSON.stringify(request)}\n`);

@@ -93,7 +93,7 @@ export class CephMount {
   async clientState(): Promise<Record<string, unknown>> {
     const { host, roots } = this.#node;
     const ask = (prefix: string): Promise<unknown> =>
-      host.askDaemon(fuseSocket(roots, this.#target.name), prefix, PROBE_WAIT_MS);
+      host.queryDaemon(fuseSocket(roots, this.#target.name), prefix, PROBE_WAIT_MS);
     return { status: await ask("status"), sessions: await ask("mds_sessions") };
   }
 

@@ -92,6 +92,6 @@ export class LockRecovery {
 
   #send(prefix: string, args?: DaemonArguments): Promise<unknown> {
     const { host, roots, patience } = this.#node;
-    return host.askDaemon(fuseSocket(roots, "shared"), prefix, 5_000 * patience, args);
+    return host.queryDaemon(fuseSocket(roots, "shared"), prefix, 5_000 * patience, args);
   }
 }

@@ -48,7 +48,7 @@ class RunningNode extends TestNode implements AsyncDisposable {
         roots: this.roots,
         mountPoint: `${this.directory}/mount`,
         limitBytes: undefined,
-        host: { ...this.node.host, askDaemon },
+        host: { ...this.node.host, queryDaemon: askDaemon },
         patience: async () => 1,
         openHome: part,
         openDirectories: part,

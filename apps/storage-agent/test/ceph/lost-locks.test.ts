@@ -18,11 +18,14 @@ class FuseNode extends TestNode {
       this.asked.push(prefix);
       return prefix === this.ignores ? undefined : this.#answer(prefix, args);
     };
-    return new LockRecovery({ ...this.node, host: { ...this.node.host, askDaemon } }, async () => {
-      if (!this.isLimited) return;
-      this.unusedInodes = 0;
-      if (this.marked === "closed") this.marked = undefined;
-    });
+    return new LockRecovery(
+      { ...this.node, host: { ...this.node.host, queryDaemon: askDaemon } },
+      async () => {
+        if (!this.isLimited) return;
+        this.unusedInodes = 0;
+        if (this.marked === "closed") this.marked = undefined;
+      },
+    );
   }
 
   evict(holder: "open" | "closed"): void {

@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import { writeConfiguration } from "../../src/ceph/configuration.ts";
-import { MountKeeper } from "../../src/mount/keeper.ts";
+import { MountReconciler } from "../../src/mount/reconciler.ts";
 import { FSID, KEY, TestNode } from "./node.ts";
 
 const mdsmap = { fs_name: "home", session_timeout: 30, session_autoclose: 60, standby_count_wanted: 0 };
@@ -28,7 +28,7 @@ async function setUp(test: TestNode) {
   };
   await writeConfiguration(test.node, []);
   const open = () =>
-    new MountKeeper(test.node, {
+    new MountReconciler(test.node, {
       target: { name: "shared", path, entity: "client.node.n1" },
       monitorAddresses: () => ["127.0.0.11"],
       beforeUnmount: async () => void test.ran.push("release binds"),

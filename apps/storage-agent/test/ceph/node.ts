@@ -80,7 +80,7 @@ export class TestNode implements Disposable {
           [Symbol.dispose]: () => void (this.connections.closed += 1),
         };
       },
-      askDaemon: async () => this.daemonAnswer,
+      queryDaemon: async () => this.daemonAnswer,
       hasAddress: () => true,
       readProc: async (name) => (name === "filesystems" ? "nodev\tceph\n" : this.mountinfo),
       diskSpace: async () => ({ totalBytes: 100 * 2 ** 30, freeBytes: 90 * 2 ** 30 }),

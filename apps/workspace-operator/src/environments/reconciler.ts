@@ -22,7 +22,7 @@ import {
 } from "@cluster-os/kube";
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
-import { refuseNewerFormat } from "@cluster-os/std";
+import { rejectNewerFormat } from "@cluster-os/std";
 import { z } from "zod";
 import type { WorkspaceContext } from "../context.ts";
 import { STORAGE_CLASSES } from "../volumes/objects.ts";
@@ -61,7 +61,7 @@ export class EnvironmentsReconciler {
   async reconcile(signal: AbortSignal): Promise<Outcome> {
     const stored = await this.#read(signal);
     const value = stored ? parseStorageJson(stored.data?.[RECORDS_KEY] ?? "", z.unknown()) : NO_RECORDS;
-    refuseNewerFormat(`the ConfigMap ${keyOf(CONFIG_MAP)}`, value);
+    rejectNewerFormat(`the ConfigMap ${keyOf(CONFIG_MAP)}`, value);
     const previous = Records.safeParse(value).data;
     if (!previous)
       throw new Error(

@@ -92,7 +92,7 @@ export class StorageReconciler {
     if (state && state !== stored.state) await this.#secrets.writeState(stored, state, signal);
     for (const event of events) this.#record(filesystem, event);
     if (state) await this.#secrets.applyNodeSpecs(nodeSpecsOf(state, spec), signal);
-    await this.#secrets.askForRecovery(recoverFrom, signal);
+    await this.#secrets.requestRecovery(recoverFrom, signal);
     const generation = metadata.generation ?? 0;
     const { nodes } = membership;
     this.latest = planFilesystemStatus({

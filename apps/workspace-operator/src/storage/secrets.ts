@@ -94,7 +94,7 @@ export class StorageSecrets {
   }
 
   /** Requests recovery data from exactly these nodes, by creating an empty Secret that each may fill. */
-  async askForRecovery(nodeNames: readonly string[], signal: AbortSignal): Promise<void> {
+  async requestRecovery(nodeNames: readonly string[], signal: AbortSignal): Promise<void> {
     for (const name of nodeNames.filter((name) => !this.#requested.has(name))) {
       const secret = secretOf(storageRecoverySecretName(name), this.#owners(name));
       await this.#client

@@ -6,7 +6,7 @@ import {
   type ListedAccount,
   type SlurmUser,
 } from "@cluster-os/api";
-import type { Assignment, Refusal } from "./assign.ts";
+import type { Assignment, Rejection } from "./assign.ts";
 
 /** A Secret holds 1 MiB. */
 export const MAX_LIST_BYTES = 1_000_000;
@@ -24,15 +24,15 @@ export interface ListInput {
 export interface RenderedList {
   readonly list: AccountList;
   /** What could not be published as specified, by login name. */
-  readonly problems: ReadonlyMap<string, Refusal>;
+  readonly problems: ReadonlyMap<string, Rejection>;
 }
 
-const INVALID_PASSWORD: Refusal = {
+const INVALID_PASSWORD: Rejection = {
   reason: "InvalidPassword",
   message:
     "the value in the Secret user-passwords is not a bcrypt hash; set it with `cluster-os user passwd`",
 };
-const TOO_LARGE: Refusal = {
+const TOO_LARGE: Rejection = {
   reason: "TooManyUsers",
   message: "the list of all accounts would exceed 1 MB; remove unused users or SSH keys",
 };
@@ -43,7 +43,7 @@ export function renderAccountList(input: ListInput): RenderedList {
   const revision = Math.max(previous?.revision ?? 0, input.observedRevision) + 1;
   const kept = previous?.accounts.filter(({ name }) => assignment.uids.has(name)) ?? [];
   const entries = new Map(kept.map((entry) => [entry.name, entry]));
-  const problems = new Map<string, Refusal>();
+  const problems = new Map<string, Rejection>();
   let bytes = kept.reduce((sum, entry) => sum + sizeOf(entry), 0);
   for (const [name, uid] of assignment.uids) {
     const old = entries.get(name);

@@ -11,7 +11,7 @@ import {
 import type { Ledger, LedgerEntry } from "./ledger.ts";
 
 /** Why a user is not ready. */
-export interface Refusal {
+export interface Rejection {
   readonly reason: string;
   readonly message: string;
 }
@@ -31,14 +31,14 @@ export interface Assignment {
   /** The ClusterUser of each login name. */
   readonly owners: ReadonlyMap<string, ClusterUserObject>;
   /** The ClusterUsers without an account, by object name. */
-  readonly refusals: ReadonlyMap<string, Refusal>;
+  readonly refusals: ReadonlyMap<string, Rejection>;
   /** Must be stored before any of these UIDs is published. */
   readonly ledger: Ledger;
 }
 
 /** Gives each user a UID. Users who have one go first, and automatic UIDs last, so that they take no other user's. */
 export function assignUids({ users, slurmUsers, ledger, reports }: AssignInput): Assignment {
-  const refusals = new Map<string, Refusal>();
+  const refusals = new Map<string, Rejection>();
   const owners = new Map<string, ClusterUserObject>();
   for (const user of users.toSorted(bySeniority)) {
     const refusal = refusalOfName(user, owners.get(userNameOf(user)));
@@ -77,7 +77,7 @@ function bySeniority(left: ClusterUserObject, right: ClusterUserObject): number 
   return keyOf(left) < keyOf(right) ? -1 : 1;
 }
 
-function refusalOfName(user: ClusterUserObject, owner: ClusterUserObject | undefined): Refusal | undefined {
+function refusalOfName(user: ClusterUserObject, owner: ClusterUserObject | undefined): Rejection | undefined {
   if (owner) {
     const message = `the login name ${userNameOf(user)} belongs to the ClusterUser ${owner.metadata.name}; delete one of the two`;
     return { reason: "NameConflict", message };

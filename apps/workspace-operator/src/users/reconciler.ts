@@ -11,7 +11,7 @@ import {
   type SlurmClusterObject,
 } from "@cluster-os/api";
 import { RESOURCES } from "@cluster-os/kube";
-import { refuseNewerFormat, type Clock } from "@cluster-os/std";
+import { rejectNewerFormat, type Clock } from "@cluster-os/std";
 import { z } from "zod";
 import { renderAccountList } from "./account-list.ts";
 import { assignUids } from "./assign.ts";
@@ -41,7 +41,7 @@ export async function reconcileUsers(options: UserReconcilerOptions, signal: Abo
   ]);
   const [users, nodes] = [options.users(), options.nodes()];
   const stored = parseSecretJson(z.unknown(), accountsSecret?.data?.[USER_ACCOUNTS_KEY]);
-  refuseNewerFormat(`the Secret ${USER_ACCOUNTS_SECRET}`, stored);
+  rejectNewerFormat(`the Secret ${USER_ACCOUNTS_SECRET}`, stored);
   const previous = AccountList.safeParse(stored).data;
   const entries = slurmUsersOf(options.slurmCluster());
   const slurmUsers = entries ?? lastSlurmUsers(users, previous);

@@ -11,13 +11,13 @@ import {
   type ClusterUserStatus,
   type ListedAccount,
 } from "@cluster-os/api";
-import type { Refusal } from "./assign.ts";
+import type { Rejection } from "./assign.ts";
 
 export interface StatusInput {
   readonly user: ClusterUserObject;
   /** The user's published account. */
   readonly account: ListedAccount | undefined;
-  readonly refusal: Refusal | undefined;
+  readonly refusal: Rejection | undefined;
   readonly nodes: readonly ClusterNodeObject[];
   readonly nowIso: string;
 }
@@ -54,7 +54,7 @@ function problemOnNodes(
   account: ListedAccount,
   up: readonly ClusterNodeObject[],
   usage: number | undefined,
-): Refusal | undefined {
+): Rejection | undefined {
   if (up.length === 0) return { reason: "Pending", message: "no node is ready" };
   const failures: string[] = [];
   const waiting: string[] = [];

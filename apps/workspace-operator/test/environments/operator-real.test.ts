@@ -13,7 +13,7 @@ import { KubeMetrics } from "@cluster-os/kube/metrics";
 import { silentLogger, type LogFields, type Logger } from "@cluster-os/std";
 import { systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer, KubectlOptions } from "@cluster-os/tools/api-server";
-import { asAgent, connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { asAgent, connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { STORAGE_CLASS } from "../../src/environments/claims.ts";
 import { addEnvironmentController } from "../../src/environments/index.ts";
@@ -44,7 +44,7 @@ describe("the life of a software environment, with the chart's permissions on a 
     spec,
   });
   const setStatus = async (object: string, status: object, as: KubectlOptions = {}) =>
-    done(
+    requireKubectlSuccess(
       await api.kubectl(
         ["patch", object, "--subresource=status", "--type=merge", "-p", JSON.stringify({ status })],
         as,
@@ -149,7 +149,7 @@ describe("the life of a software environment, with the chart's permissions on a 
   });
 
   it("assigns the build to a node, and records its failure", async () => {
-    done(await apply(resource("SoftwareEnvironment", "science", { file: FILE })));
+    requireKubectlSuccess(await apply(resource("SoftwareEnvironment", "science", { file: FILE })));
     await shows(SCIENCE, ".status.message", "Install the package");
     const ready = {
       type: "Ready",
@@ -170,7 +170,9 @@ describe("the life of a software environment, with the chart's permissions on a 
   });
 
   it("becomes ready after a retry", async () => {
-    done(await apply(resource("SoftwareEnvironment", "science", { file: FILE, revision: 1 })));
+    requireKubectlSuccess(
+      await apply(resource("SoftwareEnvironment", "science", { file: FILE, revision: 1 })),
+    );
     await shows(SCIENCE, ".status.buildNode", NODE);
     const id = (await desired()).builds[0]?.id ?? "";
     await report({
@@ -190,7 +192,7 @@ describe("the life of a software environment, with the chart's permissions on a 
       accessModes: ["ReadOnlyMany"],
       resources: { requests: { storage: "1Gi" } },
     };
-    done(await apply({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec }));
+    requireKubectlSuccess(await apply({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec }));
     await shows("pv", "..hostPath.path", V1);
   });
 
@@ -199,12 +201,18 @@ describe("the life of a software environment, with the chart's permissions on a 
       containers: [{ name: "main", image: "notebook" }],
       volumes: [{ name: "all", hostPath: { path: "/opt/cluster-os" } }],
     };
-    done(await apply({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } }));
-    done(await apply({ apiVersion: "v1", kind: "Pod", metadata: { name: "notebook" }, spec }));
-    done(await api.kubectl(["delete", SCIENCE, "--wait=false"]));
+    requireKubectlSuccess(
+      await apply({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } }),
+    );
+    requireKubectlSuccess(
+      await apply({ apiVersion: "v1", kind: "Pod", metadata: { name: "notebook" }, spec }),
+    );
+    requireKubectlSuccess(await api.kubectl(["delete", SCIENCE, "--wait=false"]));
     await shows(SCIENCE, ".status.message", "claim default/science");
     const volume = `pv/${await get("pv", "..metadata.name")}`;
-    done(await api.kubectl(["patch", volume, "--type=merge", '-p={"metadata":{"finalizers":null}}']));
+    requireKubectlSuccess(
+      await api.kubectl(["patch", volume, "--type=merge", '-p={"metadata":{"finalizers":null}}']),
+    );
     await setStatus(volume, { phase: "Released" });
     await later("the pod", async () =>
       (await get(SCIENCE, ".status.message")).includes("pod default/notebook"),

@@ -24,7 +24,7 @@ import { KubeMetrics } from "@cluster-os/kube/metrics";
 import { describeError, seededRng, silentLogger } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
-import { asServer, connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { asServer, connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { createContext } from "../../src/operator.ts";
 import { addUserControllers } from "../../src/users/index.ts";
@@ -51,7 +51,7 @@ describe("users: the operator with its own permissions, on a real API server", f
       return this.skip();
     }
     api = started;
-    done(
+    requireKubectlSuccess(
       await api.kubectl([
         "create",
         "clusterrolebinding",
@@ -122,7 +122,7 @@ describe("users: the operator with its own permissions, on a real API server", f
   it("creates the seeded users, and empties the seed", async () => {
     const data = { [USER_SEED_KEY]: encodeSecretJson([{ name: "ada", admin: true, passwordHash: HASH }]) };
     const input = { apiVersion: "v1", kind: "Secret", metadata: inNamespace(USER_SEED_SECRET), data };
-    done(await api.kubectl(["create", "-f", "-"], { ...asServer, input }));
+    requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { ...asServer, input }));
     await hasUid("ada", 10_000);
     expect(await accountOf("ada")).to.include({ uid: 10_000, admin: true, passwordHash: HASH });
     expect((await admin.get(RESOURCES.secret, inNamespace(USER_SEED_SECRET))).data).to.equal(undefined);

@@ -12,7 +12,7 @@ import { KubeMetrics } from "@cluster-os/kube/metrics";
 import { silentLogger, type LogFields, type Logger } from "@cluster-os/std";
 import { systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
-import { connectAs, done, startCluster } from "@cluster-os/tools/cluster";
+import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { createContext } from "../../src/operator.ts";
 import { addVolumeControllers } from "../../src/volumes/index.ts";
@@ -32,9 +32,10 @@ describe("the life of a volume, with the chart's permissions on a real API serve
   let name: string;
 
   const kubectl = async (...args: string[]) => (await api.kubectl(args)).stdout;
-  const create = async (input: object) => void done(await api.kubectl(["create", "-f", "-"], { input }));
+  const create = async (input: object) =>
+    void requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { input }));
   const patch = async (object: string, body: object) =>
-    void done(
+    void requireKubectlSuccess(
       await api.kubectl([
         "patch",
         object,

@@ -6,19 +6,19 @@ import type { ClusterStatus, MemberList } from "../cli-output.ts";
 import type { FirewallReport } from "../firewall.ts";
 import type { RingKeyReport } from "../ring-keys.ts";
 import type {
-  AgentCertificateAnswer,
+  AgentCertificateResponse,
   AgentCertificateRequest,
-  AuditAnswer,
+  AuditResponse,
   JoinKeyList,
-  LeaveAnswer,
+  LeaveResponse,
   LeaveRequest,
   PendingNodeEntry,
-  RecoverAnswer,
+  RecoverResponse,
   RecoverRequest,
-  RevokeAnswer,
+  RevokeResponse,
   UpgradeReport,
   UpgradeRequest,
-} from "../local-acts.ts";
+} from "../local-operations.ts";
 import type { ReleaseReport, ReleaseRequest } from "../release-upgrade.ts";
 import {
   LOCAL_API,
@@ -30,7 +30,7 @@ import {
   type LocalApiEndpoint,
 } from "../local-api.ts";
 import type { NodeStatus } from "../node-status.ts";
-import type { SupportReportAnswer } from "../support.ts";
+import type { SupportReportResponse } from "../support.ts";
 
 export type LocalApiFailure =
   "not-running" | "no-permission" | "no-answer" | "other-version" | "refused" | "not-yet";
@@ -97,7 +97,7 @@ export class LocalApiClient {
     return this.#call(LOCAL_API.rotateRingKey, { signal });
   }
 
-  agentCertificate(body: AgentCertificateRequest, signal?: AbortSignal): Promise<AgentCertificateAnswer> {
+  agentCertificate(body: AgentCertificateRequest, signal?: AbortSignal): Promise<AgentCertificateResponse> {
     // A server has the cluster sign it, which takes as long as the slowest of three nodes.
     return this.#call(LOCAL_API.agentCertificate, {
       body,
@@ -106,7 +106,7 @@ export class LocalApiClient {
     });
   }
 
-  leave(request: LeaveRequest = {}, signal?: AbortSignal): Promise<LeaveAnswer> {
+  leave(request: LeaveRequest = {}, signal?: AbortSignal): Promise<LeaveResponse> {
     // A server first hands over its control-plane role, and all pods on the node are stopped.
     return this.#call(LOCAL_API.leave, {
       body: request,
@@ -115,7 +115,7 @@ export class LocalApiClient {
     });
   }
 
-  recover(request: RecoverRequest, signal?: AbortSignal): Promise<RecoverAnswer> {
+  recover(request: RecoverRequest, signal?: AbortSignal): Promise<RecoverResponse> {
     return this.#call(LOCAL_API.recover, {
       body: request,
       signal,
@@ -149,7 +149,7 @@ export class LocalApiClient {
     return this.#call(LOCAL_API.cancelRelease, { signal, timeoutMs: Math.max(30_000, this.#timeoutMs) });
   }
 
-  revoke(node: string, signal?: AbortSignal): Promise<RevokeAnswer> {
+  revoke(node: string, signal?: AbortSignal): Promise<RevokeResponse> {
     return this.#call(LOCAL_API.revoke, {
       body: { node },
       signal,
@@ -173,12 +173,12 @@ export class LocalApiClient {
     return this.#call(LOCAL_API.rotateJoinKey, { signal });
   }
 
-  audit(signal?: AbortSignal): Promise<AuditAnswer> {
+  audit(signal?: AbortSignal): Promise<AuditResponse> {
     // After years, the log has several megabytes.
     return this.#call(LOCAL_API.audit, { signal, timeoutMs: Math.max(30_000, this.#timeoutMs) });
   }
 
-  supportReport(node: string, signal?: AbortSignal): Promise<SupportReportAnswer> {
+  supportReport(node: string, signal?: AbortSignal): Promise<SupportReportResponse> {
     return this.#call(LOCAL_API.supportReport, { body: { node }, signal, timeoutMs: 270_000 });
   }
 

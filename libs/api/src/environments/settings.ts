@@ -2,16 +2,16 @@ import { z } from "zod";
 import { ProxyUrl } from "../images/registries.ts";
 import { boundedDuration } from "../resources/duration.ts";
 import { listMap } from "../resources/lists.ts";
-import { shaped } from "../resources/rules.ts";
+import { patternString } from "../resources/rules.ts";
 import { StorageSize } from "../storage/size.ts";
 
 // Every node stores these settings in a readable file, so they must not hold credentials.
-const WebAddress = shaped(
+const WebAddress = patternString(
   /^https?:\/\/[\w.:[\]-]+(\/[\w.~%+=,:@/-]*)?$/,
   512,
   "must be an http or https URL without a user name, password or query",
 );
-const Channel = shaped(
+const Channel = patternString(
   /^([A-Za-z0-9_][A-Za-z0-9_./-]*|(https?:\/\/[\w.:[\]-]+|file:\/\/)(\/[\w.~%+=,:@/-]*)?)$/,
   512,
   "must be a channel's name, or its URL without a user name, password or query",
@@ -20,7 +20,7 @@ const Channel = shaped(
 export const ProxySettings = z.object({
   url: ProxyUrl.describe("The proxy for HTTP and HTTPS, for example http://proxy.example.org:3128."),
   noProxy: z
-    .array(shaped(/^[A-Za-z0-9_.:/*-]+$/, 253, "must be one host name, domain or IP address"))
+    .array(patternString(/^[A-Za-z0-9_.:/*-]+$/, 253, "must be one host name, domain or IP address"))
     .max(64)
     .optional()
     .describe("Hosts, domains and IP addresses that are contacted directly."),

@@ -3,7 +3,7 @@ import { Condition } from "../resources/condition.ts";
 import { listMap } from "../resources/lists.ts";
 import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
-import { ruled, shaped } from "../resources/rules.ts";
+import { withRules, patternString } from "../resources/rules.ts";
 import {
   ENVIRONMENT_NAME,
   ENVIRONMENT_NAME_RULE,
@@ -14,7 +14,7 @@ import {
 } from "./fields.ts";
 import { MAX_ENVIRONMENT_FILE_LENGTH, MAX_ENVIRONMENT_VERSIONS } from "./names.ts";
 
-export const SoftwareEnvironmentSpec = ruled(
+export const SoftwareEnvironmentSpec = withRules(
   z.object({
     file: z
       .string()
@@ -25,14 +25,14 @@ export const SoftwareEnvironmentSpec = ruled(
     image: EnvironmentImage.omit({ sizeBytes: true })
       .optional()
       .describe("An image that `cluster-os env import` has copied to the shared file system."),
-    cuda: shaped(/^[0-9]{1,2}(\.[0-9]{1,2})?$/, 5, "cuda must be a version, for example 12.4")
+    cuda: patternString(/^[0-9]{1,2}(\.[0-9]{1,2})?$/, 5, "cuda must be a version, for example 12.4")
       .optional()
       .describe(
         "The CUDA version that the nodes' drivers support. If absent, packages that need CUDA are not chosen.",
       ),
     imports: z
       .array(
-        shaped(
+        patternString(
           /^[A-Za-z_][A-Za-z0-9_]*(\.[A-Za-z_][A-Za-z0-9_]*)*$/,
           128,
           "must be the name of a Python module",

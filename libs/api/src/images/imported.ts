@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { listMap } from "../resources/lists.ts";
-import { matching, ruled, shaped } from "../resources/rules.ts";
+import { matching, withRules, patternString } from "../resources/rules.ts";
 
 export const MAX_IMPORTED_IMAGES = 64;
 export const MAX_IMAGE_BYTES = 64 * 2 ** 30;
@@ -15,9 +15,13 @@ export const IMAGE_REPORT_ANNOTATION = "cluster-os.dev/imported-images";
 
 const SYSTEM_PREFIX = "registry.local/";
 
-export const ImageDigest = shaped(/^sha256:[0-9a-f]{64}$/, 71, "must be sha256: and 64 hexadecimal digits");
+export const ImageDigest = patternString(
+  /^sha256:[0-9a-f]{64}$/,
+  71,
+  "must be sha256: and 64 hexadecimal digits",
+);
 
-export const ImageName = ruled(z.string().max(255), [
+export const ImageName = withRules(z.string().max(255), [
   matching(
     /^[a-z0-9]+(([.]|-+)[a-z0-9]+)*(:[0-9]+)?(\/[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*)+:\w[\w.-]{0,127}$/,
     "must be a lower-case image name with a tag, for example registry.example.org/lab/app:1",

@@ -1,25 +1,25 @@
 import { z } from "zod";
 import { listMap } from "../resources/lists.ts";
-import { shaped } from "../resources/rules.ts";
+import { patternString } from "../resources/rules.ts";
 
 const LABEL = "[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?";
 const PORT = "[1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]";
 const HOST = String.raw`(${LABEL}(\.${LABEL})*|\[[0-9a-fA-F:]{2,39}\])(:(${PORT}))?`;
 
 // These settings are logged and stored on every node, so they must not hold credentials.
-export const ProxyUrl = shaped(
+export const ProxyUrl = patternString(
   new RegExp(`^https?://${HOST}/?$`),
   256,
   "must be an http or https URL without a user name, password or path, for example http://proxy.example.org:3128",
 );
-const MirrorUrl = shaped(
+const MirrorUrl = patternString(
   new RegExp(`^https?://${HOST}(/[a-zA-Z0-9._/-]*)?$`),
   256,
   "must be an http or https URL without a user name, password or query, for example https://mirror.example.org:5000",
 );
 
 const Mirror = z.object({
-  registry: shaped(
+  registry: patternString(
     new RegExp(`^([*]|${HOST})$`),
     253,
     "must be * or a host with an optional port, for example registry.example.org:5000",
@@ -31,7 +31,7 @@ const Mirror = z.object({
     .describe("Tried in order, before the registry itself. `/v2` is appended unless the path contains it."),
 });
 
-const Certificates = shaped(
+const Certificates = patternString(
   /^\s*(-----BEGIN CERTIFICATE-----\s+MI[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*)+$/,
   16_384,
   "must be certificates in PEM format, without a private key or other text",

@@ -1,19 +1,23 @@
 import { z } from "zod";
 import { boundedDuration } from "../resources/duration.ts";
-import { ruled, shaped } from "../resources/rules.ts";
+import { withRules, patternString } from "../resources/rules.ts";
 import { StorageSize } from "../storage/size.ts";
 import { JupyterTls } from "./front-door.ts";
 
 export const JUPYTER_SPAWNERS = ["kubernetes", "slurm"] as const;
 export type JupyterSpawner = (typeof JUPYTER_SPAWNERS)[number];
 
-const SecretName = shaped(
+const SecretName = patternString(
   /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/,
   253,
   "the name of a Secret has lowercase letters, digits, - and .",
 );
 
-const HttpsUrl = shaped(/^https:[/][/][!-~]+$/, 1024, "the URL must start with https:// and have no spaces");
+const HttpsUrl = patternString(
+  /^https:[/][/][!-~]+$/,
+  1024,
+  "the URL must start with https:// and have no spaces",
+);
 
 const duration = (field: string) =>
   boundedDuration(
@@ -21,9 +25,9 @@ const duration = (field: string) =>
     `${field} must be at least one minute, in hours, minutes and seconds, for example 30m or 8h`,
   );
 
-export const JupyterProfile = ruled(
+export const JupyterProfile = withRules(
   z.object({
-    name: shaped(
+    name: patternString(
       /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/,
       40,
       "a profile name has lowercase letters, digits and -, for example gpu-large",
@@ -34,11 +38,15 @@ export const JupyterProfile = ruled(
     cpus: z.int().min(1).max(4096).default(1).describe("Number of CPUs."),
     memory: StorageSize.default("1Gi").describe("Memory, for example 4Gi."),
     gpus: z.int().min(0).max(64).optional().describe("Number of GPUs."),
-    partition: shaped(/^[A-Za-z0-9][A-Za-z0-9_.-]*$/, 63, "a partition name has letters, digits, _, . and -")
+    partition: patternString(
+      /^[A-Za-z0-9][A-Za-z0-9_.-]*$/,
+      63,
+      "a partition name has letters, digits, _, . and -",
+    )
       .optional()
       .describe("SLURM partition. Default: the default partition. Only with the spawner slurm."),
     timeLimit: duration("timeLimit").optional().describe("The server is stopped after this time."),
-    image: shaped(/^[A-Za-z0-9][A-Za-z0-9._:/@-]*$/, 512, "image must be a container image reference")
+    image: patternString(/^[A-Za-z0-9][A-Za-z0-9._:/@-]*$/, 512, "image must be a container image reference")
       .optional()
       .describe(
         "Container image with jupyterhub-singleuser. Default: the image of the package. Only with the spawner kubernetes.",

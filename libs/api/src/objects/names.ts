@@ -66,7 +66,7 @@ export const MERGER_FROZEN_LABEL = "cluster-os.dev/frozen";
  * Annotation of that object with which an administrator abandons this cluster and all its data. It is removed
  * if no merge follows.
  */
-export const GIVEN_UP_ANNOTATION = "cluster-os.dev/given-up";
+export const ABANDONED_ANNOTATION = "cluster-os.dev/given-up";
 
 /** Name of the object that records the target Kubernetes version and the upgrade's progress. */
 export const UPGRADE_OBJECT = "kubernetes-upgrade";
@@ -97,10 +97,10 @@ export const INDEX_LABEL = "cluster-os.dev/index";
  * Label of an index object whose node was removed. The index is quarantined, because other nodes may still
  * send to its addresses, and the node's objects are not recreated.
  */
-export const RESTING_LABEL = "cluster-os.dev/resting";
+export const QUARANTINED_LABEL = "cluster-os.dev/resting";
 
 /** Annotation of such an object with the start of the quarantine, in RFC 3339. */
-export const RESTING_SINCE_ANNOTATION = "cluster-os.dev/resting-since";
+export const QUARANTINED_SINCE_ANNOTATION = "cluster-os.dev/resting-since";
 
 /** Label of a revocation object. Its value is the node's name. */
 export const REVOKED_LABEL = "cluster-os.dev/revoked";

@@ -10,8 +10,8 @@ import {
   NODE_ID_LABEL,
   nodeIdLabel,
   nodeIndexName,
-  RESTING_LABEL,
-  RESTING_SINCE_ANNOTATION,
+  QUARANTINED_LABEL,
+  QUARANTINED_SINCE_ANNOTATION,
 } from "./names.ts";
 
 /** Seconds after its last renewal at which a node's Lease has expired. */
@@ -74,11 +74,11 @@ export function nodeIndexObject(index: number, nodeId: string): PlainObject {
 }
 
 /** Quarantines the index of a removed node, because other nodes may still send to its addresses. */
-export function restingPatch(nowIso: string) {
+export function quarantinePatch(nowIso: string) {
   return {
     metadata: {
-      labels: { [RESTING_LABEL]: "true" },
-      annotations: { [RESTING_SINCE_ANNOTATION]: nowIso },
+      labels: { [QUARANTINED_LABEL]: "true" },
+      annotations: { [QUARANTINED_SINCE_ANNOTATION]: nowIso },
     },
   };
 }

@@ -8,7 +8,7 @@ import { boundedDuration } from "./duration.ts";
 import { listMap } from "./lists.ts";
 import type { ResourceMetadata } from "./metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "./resource-definition.ts";
-import { ruled } from "./rules.ts";
+import { withRules } from "./rules.ts";
 
 /** The name of the one ClusterConfiguration. */
 export const CLUSTER_CONFIGURATION_NAME = "cluster";
@@ -22,7 +22,7 @@ const Admission = z.object({
     ),
 });
 
-const Thresholds = ruled(
+const Thresholds = withRules(
   z.object({
     three: z
       .int()
@@ -52,7 +52,7 @@ const FailedServerGrace = boundedDuration(
 );
 
 const Servers = z.object({
-  maximum: ruled(z.int(), [
+  maximum: withRules(z.int(), [
     {
       cel: "self in [1, 3, 5]",
       holds: (count) => [1, 3, 5].includes(count),
@@ -86,7 +86,7 @@ const SnapshotInterval = boundedDuration(
 
 // One call on `self`: the API server cannot estimate the cost of chained string functions.
 const PORTS = "self.findAll('[0-9]+')";
-const OpenPort = ruled(z.string().max(32), [
+const OpenPort = withRules(z.string().max(32), [
   {
     cel:
       `self.matches(r"${OPEN_PORT.source}") && int(${PORTS}[0]) <= 65535 && ` +

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ruled } from "./rules.ts";
+import { withRules } from "./rules.ts";
 
 const DURATION = /^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$/;
 
@@ -19,7 +19,7 @@ export function boundedDuration(
   message: string,
 ) {
   const most = mostS === Infinity ? "" : ` && duration(self) <= duration("${mostS}s")`;
-  return ruled(z.string().min(2).max(24), [
+  return withRules(z.string().min(2).max(24), [
     {
       cel: `self.matches(r"${DURATION.source}") && duration(self) >= duration("${leastS}s")${most}`,
       holds: (text) => {

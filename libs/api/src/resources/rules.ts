@@ -19,7 +19,7 @@ export interface TransitionRule {
 }
 
 /** Adds rules to a schema, so that zod and the API server apply the same checks with the same messages. */
-export function ruled<Schema extends z.ZodType>(
+export function withRules<Schema extends z.ZodType>(
   schema: Schema,
   rules: readonly (Rule<z.output<Schema>> | TransitionRule)[],
 ): Schema {
@@ -43,6 +43,6 @@ export function matching(pattern: RegExp, message: string): Rule<string> {
  * A string that must match `pattern`. Both zod and the API server report `message` instead of the regular
  * expression.
  */
-export function shaped(pattern: RegExp, maxLength: number, message: string) {
-  return ruled(z.string().min(1).max(maxLength), [matching(pattern, message)]);
+export function patternString(pattern: RegExp, maxLength: number, message: string) {
+  return withRules(z.string().min(1).max(maxLength), [matching(pattern, message)]);
 }

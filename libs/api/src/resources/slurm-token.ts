@@ -4,7 +4,7 @@ import { boundedDuration } from "./duration.ts";
 import { listMap } from "./lists.ts";
 import type { ResourceMetadata } from "./metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "./resource-definition.ts";
-import { shaped } from "./rules.ts";
+import { patternString } from "./rules.ts";
 
 const SHORTEST_S = 600;
 const LONGEST_S = 86_400;
@@ -15,7 +15,7 @@ const Lifetime = boundedDuration(
 );
 
 export const SlurmTokenSpecSchema = z.object({
-  user: shaped(
+  user: patternString(
     /^[a-z][a-z0-9_-]{0,30}$/,
     31,
     "user must be the login name of a ClusterUser: a lowercase letter, then lowercase letters, digits, _ and -",

@@ -5,4 +5,4 @@ export * from "./node.ts";
 export * from "./secret.ts";
 export * from "./shared-filesystem.ts";
 export * from "./size.ts";
-export * from "./verdicts.ts";
+export * from "./safety-checks.ts";

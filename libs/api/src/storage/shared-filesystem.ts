@@ -4,12 +4,12 @@ import { boundedDuration } from "../resources/duration.ts";
 import { listMap } from "../resources/lists.ts";
 import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
-import { shaped } from "../resources/rules.ts";
+import { patternString } from "../resources/rules.ts";
 import { NodeLabelSelector } from "../resources/slurm/partition.ts";
 import { SHARED_FILESYSTEM_NAME } from "./names.ts";
 import { StorageSize } from "./size.ts";
 
-const NodeSize = shaped(
+const NodeSize = patternString(
   /^([2-9]Gi|[1-9][0-9]{1,5}Gi|[1-9][0-9]{0,5}Ti)$/,
   8,
   "maxSizePerNode must be at least 2Gi, as a whole number with Gi or Ti, for example 200Gi",

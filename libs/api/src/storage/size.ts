@@ -1,10 +1,14 @@
-import { shaped } from "../resources/rules.ts";
+import { patternString } from "../resources/rules.ts";
 
 const SIZE = /^[1-9][0-9]{0,5}(Mi|Gi|Ti)$/;
 const UNITS = ["", "Ki", "Mi", "Gi", "Ti", "Pi"];
 
 /** A size such as 500Mi, 20Gi or 2Ti. */
-export const StorageSize = shaped(SIZE, 8, "a size is a whole number with Mi, Gi or Ti, for example 50Gi");
+export const StorageSize = patternString(
+  SIZE,
+  8,
+  "a size is a whole number with Mi, Gi or Ti, for example 50Gi",
+);
 
 /** The bytes of a whole number with a binary suffix, such as "20Gi". Undefined for any other text. */
 export function storageBytes(text: string): number | undefined {

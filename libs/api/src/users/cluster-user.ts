@@ -4,7 +4,7 @@ import { Condition } from "../resources/condition.ts";
 import { listMap } from "../resources/lists.ts";
 import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
-import { ruled } from "../resources/rules.ts";
+import { withRules } from "../resources/rules.ts";
 import { StorageSize } from "../storage/size.ts";
 import { FullName, nameRules, RESERVED_NAMES, RESERVED_PREFIXES, SshKeys, Uid, UserName } from "./fields.ts";
 
@@ -12,7 +12,7 @@ import { FullName, nameRules, RESERVED_NAMES, RESERVED_PREFIXES, SshKeys, Uid, U
 export const USER_SOURCE_LABEL = "cluster-os.dev/source";
 export const USER_SOURCES = { configFile: "config-file", slurmCluster: "slurmcluster" } as const;
 
-export const ClusterUserSpecSchema = ruled(
+export const ClusterUserSpecSchema = withRules(
   z.object({
     loginName: UserName.optional().describe(
       "Login name, if it is not the name of this object. Object names cannot contain _ or end with -. Immutable.",

@@ -1,6 +1,6 @@
 /** The fields that a ClusterUser, an entry of SlurmCluster.spec.users and a user in the config file have in common. */
 import { z } from "zod";
-import { matching, ruled, shaped, type Rule } from "../resources/rules.ts";
+import { matching, withRules, patternString, type Rule } from "../resources/rules.ts";
 
 /** Users and groups that every node has. Groups count because each user gets a group of the same name. */
 export const SYSTEM_NAMES: readonly string[] = [
@@ -42,7 +42,7 @@ export function nameRules(
 }
 
 export function loginName(reserved: readonly string[], prefixes: readonly string[]): z.ZodString {
-  return ruled(z.string().min(1).max(31), nameRules(reserved, prefixes));
+  return withRules(z.string().min(1).max(31), nameRules(reserved, prefixes));
 }
 
 export const RESERVED_NAMES: readonly string[] = [...SYSTEM_NAMES, ...PACKAGE_NAMES];
@@ -62,7 +62,7 @@ export const LAST_UID = 59_999;
 export const LOWEST_UID = 1000;
 export const Uid = z.int().min(LOWEST_UID).max(LAST_UID);
 
-export const FullName = shaped(
+export const FullName = patternString(
   /^[^:,\p{Cc}]*$/u,
   128,
   "a full name must be one line without colons or commas",

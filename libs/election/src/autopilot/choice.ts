@@ -1,6 +1,6 @@
 import { compareText, type Instant } from "@cluster-os/std";
 import type { NodeId } from "@cluster-os/identity";
-import { canServe, isOptedOut, isUnfit, serverPenalty } from "../fitness.ts";
+import { canBeServer, isOptedOut, isUnfit, serverPenalty } from "../fitness.ts";
 import type { AutopilotNode, AutopilotObserved } from "./observed.ts";
 
 /** The workers that could become servers. */
@@ -24,7 +24,7 @@ export function candidates(observed: AutopilotObserved, now: Instant): Candidate
   const { nodes, servers, voters, policy } = observed;
   const taken = new Set([...servers, ...(voters ?? []).map(({ nodeId }) => nodeId)]);
   const workers = nodes.filter(({ nodeId, isRetiring }) => !taken.has(nodeId) && !isRetiring);
-  const eligible = workers.filter(({ limits }) => canServe(limits));
+  const eligible = workers.filter(({ limits }) => canBeServer(limits));
   const healthy = eligible.filter(
     ({ isAlive, isReady, wellSince }) => isAlive && isReady && wellSince !== undefined,
   );

@@ -1,3 +1,3 @@
 export * from "./observed.ts";
-export { planAutopilot, wantedVoters } from "./plan.ts";
+export { planAutopilot, desiredVoters } from "./plan.ts";
 export * from "./watch.ts";

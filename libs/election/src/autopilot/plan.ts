@@ -1,6 +1,6 @@
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import { compareText, type Instant } from "@cluster-os/std";
-import { canServe, isOptedOut } from "../fitness.ts";
+import { canBeServer, isOptedOut } from "../fitness.ts";
 import { voterCount } from "../voter-count.ts";
 import { candidates, crowdedZone, leastNeeded, type Candidates } from "./choice.ts";
 import { findHandover } from "./handover.ts";
@@ -17,7 +17,7 @@ type Plan = Omit<AutopilotPlan, "wanted">;
  */
 export function planAutopilot(unsorted: AutopilotObserved, now: Instant): AutopilotPlan {
   const observed = sortObserved(unsorted);
-  const wanted = wantedVoters(observed);
+  const wanted = desiredVoters(observed);
   return { ...planChange(observed, wanted, now), wanted };
 }
 
@@ -25,7 +25,7 @@ export function planAutopilot(unsorted: AutopilotObserved, now: Instant): Autopi
  * Returns the target number of voters. It depends on the cluster size without retiring nodes, and on how many
  * nodes are eligible.
  */
-export function wantedVoters({
+export function desiredVoters({
   nodes,
   policy,
   servers = [],
@@ -35,7 +35,7 @@ export function wantedVoters({
   const wanted = voterCount(staying.length, maxVoters, thresholds);
   // An existing server with too little memory stays eligible.
   const eligible = staying.filter(({ nodeId, limits }) =>
-    servers.includes(nodeId) ? !isOptedOut(limits) : canServe(limits),
+    servers.includes(nodeId) ? !isOptedOut(limits) : canBeServer(limits),
   );
   return eligible.length === staying.length
     ? wanted

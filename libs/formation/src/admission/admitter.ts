@@ -6,11 +6,11 @@ import { randomInteger, type Instant } from "@cluster-os/std";
 import { z } from "zod";
 import { Bytes } from "../records/fields.ts";
 import {
-  openApplication,
-  sealAnswer,
-  unsealApplication,
-  type OpenApplication,
-} from "./application-record.ts";
+  openJoinRequest,
+  sealJoinResponse,
+  unsealJoinRequest,
+  type VerifiedJoinRequest,
+} from "./join-messages.ts";
 import type { FormationContext } from "../context.ts";
 import type { RevocationDecision } from "../formation-interface.ts";
 import { frame } from "../records/frame.ts";
@@ -24,7 +24,7 @@ interface ReplyTo {
 }
 
 interface PendingRequest {
-  readonly request: OpenApplication;
+  readonly request: VerifiedJoinRequest;
   readonly replyTo: ReplyTo;
   readonly announcedAt: Instant;
 }
@@ -58,7 +58,7 @@ export class Admitter {
 
   /** Handles a join request from the LAN. Throws a RecordError or SealError if it is invalid. */
   receive(bytes: Uint8Array, from: Address, now: Instant): void {
-    const applicant = unsealApplication(bytes, this.#context.sealing);
+    const applicant = unsealJoinRequest(bytes, this.#context.sealing);
     this.#consider(applicant, { address: from, via: undefined }, now);
   }
 
@@ -69,7 +69,7 @@ export class Admitter {
   }
 
   /** Forwards a response to a joining node whose request this member relayed. */
-  passAnswer(body: Uint8Array): void {
+  forwardResponse(body: Uint8Array): void {
     const { answer, address } = RelayedResponse.parse(decodeCbor(body));
     this.#context.emit({ kind: "send", to: address, bytes: frame(answer) });
   }
@@ -106,7 +106,7 @@ export class Admitter {
   }
 
   #consider(bytes: Uint8Array, replyTo: ReplyTo, now: Instant): void {
-    const request = openApplication(bytes, this.#context.joinKeys);
+    const request = openJoinRequest(bytes, this.#context.joinKeys);
     const { nodeId, clusterId } = request;
     if (!isUsableAgreementKey(request.sealingKey))
       throw new AdmissionError(`nothing can be sealed to ${nodeId}`);
@@ -117,7 +117,7 @@ export class Admitter {
     if (replyTo.via === undefined) this.#relay(request, replyTo.address);
   }
 
-  #announce(request: OpenApplication, replyTo: ReplyTo, now: Instant): void {
+  #announce(request: VerifiedJoinRequest, replyTo: ReplyTo, now: Instant): void {
     const { nodeId, wireguardKey, sealingKey, joinKey } = request;
     const hasJoinKey = joinKey !== undefined && !this.#ledger.isRetired(joinKey.id);
     const known = this.#pending.get(nodeId);
@@ -134,7 +134,7 @@ export class Admitter {
     }
   }
 
-  #relay(request: OpenApplication, address: Address): void {
+  #relay(request: VerifiedJoinRequest, address: Address): void {
     const { peers, rng, emit } = this.#context;
     const servers = peers().filter(({ isAlive, isServer }) => isAlive && isServer);
     const server = servers[randomInteger(rng, servers.length)];
@@ -143,7 +143,7 @@ export class Admitter {
     emit({ kind: "send-to-member", to: server.nodeId, topic: "formation/application", body });
   }
 
-  #respond(request: OpenApplication, { address, via }: ReplyTo): void {
+  #respond(request: VerifiedJoinRequest, { address, via }: ReplyTo): void {
     const { store, emit, identity, rng, joinKeys } = this.#context;
     const admission = this.#ledger.roster.admissionOf(request.nodeId);
     const content = {
@@ -155,7 +155,7 @@ export class Admitter {
       revocations: store.state.revocations,
     };
     const joinKey = request.joinKey ?? joinKeys.newest;
-    const answer = sealAnswer(content, request, { identity, rng, joinKey });
+    const answer = sealJoinResponse(content, request, { identity, rng, joinKey });
     if (via === undefined) emit({ kind: "send", to: address, bytes: frame(answer) });
     else
       emit({

@@ -2,7 +2,7 @@ import { SealError } from "@cluster-os/identity";
 import { openFounderSecrets, openGenesis, type FounderSecrets, type Genesis } from "@cluster-os/admission";
 import type { Address } from "@cluster-os/membership";
 import { equalBytes, type Instant } from "@cluster-os/std";
-import { Applicant } from "./applicant.ts";
+import { JoinRequester } from "./join-requester.ts";
 import type { ReceivedBeacon } from "../discovery/beacon.ts";
 import type { BeaconSender } from "../discovery/beacon-sender.ts";
 import { diagnose, type FormationContext } from "../context.ts";
@@ -24,7 +24,7 @@ export class Joiner {
   readonly genesisBallot: GenesisBallot;
   readonly #context: FormationContext;
   readonly #options: JoinerOptions;
-  readonly #requester: Applicant;
+  readonly #requester: JoinRequester;
   #hasJoined = false;
 
   constructor(context: FormationContext, options: JoinerOptions) {
@@ -33,7 +33,7 @@ export class Joiner {
     this.genesisBallot = new GenesisBallot(context, options.now, (record, at) =>
       this.#learnGenesis(record, at),
     );
-    this.#requester = new Applicant(context);
+    this.#requester = new JoinRequester(context);
   }
 
   get wakeAt(): Instant {
@@ -72,7 +72,7 @@ export class Joiner {
   onBeacon(beacon: ReceivedBeacon, from: Address, now: Instant): void {
     const { beacons } = this.#options;
     if (!this.#context.joinKey.isPresent) diagnose(this.#context, { kind: "no-join-key" }, now);
-    if (beacon.isDirect && beacons.mayAnswer(beacon, 0, now)) beacons.answer(from, beacon.tag);
+    if (beacon.isDirect && beacons.mayRespond(beacon, 0, now)) beacons.respond(from, beacon.tag);
   }
 
   /** Handles a decided genesis record, from this node's own ballot or from a holder of the join key. */

@@ -32,9 +32,9 @@ export class BeaconResponder {
       if (beacon.standing !== "same-key") return;
       const dissolution = ledger.dissolutions.of(beacon.clusterId);
       if (!dissolution) diagnose(context, { kind: "other-cluster", clusterId: beacon.clusterId }, now);
-      if ((!dissolution && !beacon.isDirect) || !beacons.mayAnswer(beacon, others.length, now)) return;
+      if ((!dissolution && !beacon.isDirect) || !beacons.mayRespond(beacon, others.length, now)) return;
       if (dissolution) this.#sendDissolutionNotice(from, dissolution.bytes);
-      else beacons.answer(from, beacon.tag);
+      else beacons.respond(from, beacon.tag);
       return;
     }
     const isMember = beacon.clusterId === clusterId;
@@ -46,11 +46,11 @@ export class BeaconResponder {
       if (!isKnown && isLikely) context.emit({ kind: "meet", nodeId: beacon.nodeId, address: from });
       return;
     }
-    if (!beacons.mayAnswer(beacon, others.length, now)) return;
+    if (!beacons.mayRespond(beacon, others.length, now)) return;
     if (isMember) return this.notify(beacon.nodeId, from);
     const isFounder = ledger.roster.isFounder(beacon.nodeId) && ledger.roster.isAdmitted(beacon.nodeId);
     if (isFounder && beacon.standing === "same-key") genesisBallot.announce(from, ledger.genesis.bytes);
-    beacons.answer(from, beacon.tag);
+    beacons.respond(from, beacon.tag);
     // It may be waiting for a cluster that has dissolved.
     if (beacon.standing === "same-key")
       for (const { bytes } of ledger.dissolutions.all) this.#sendDissolutionNotice(from, bytes);

@@ -63,7 +63,7 @@ export class BeaconSender {
   }
 
   /** Whether this node is one of the few that respond to this beacon. */
-  mayAnswer({ nodeId, isDirect }: ReceivedBeacon, otherMembers: number, now: Instant): boolean {
+  mayRespond({ nodeId, isDirect }: ReceivedBeacon, otherMembers: number, now: Instant): boolean {
     if (!isDirect && this.#context.rng.fraction() >= RESPONDERS / (otherMembers + 1)) return false;
     if (now - (this.#answered.get(nodeId) ?? -Infinity) < RESPONSE_INTERVAL_MS) return false;
     if (this.#answered.size >= MAX_ANSWERED) this.#answered.clear();
@@ -72,7 +72,7 @@ export class BeaconSender {
   }
 
   /** Responds with the searching node's join key, if it is known, because that node trusts no other. */
-  answer(address: Address, tag: Uint8Array): void {
+  respond(address: Address, tag: Uint8Array): void {
     const { joinKeys, emit } = this.#context;
     emit({ kind: "send", to: address, bytes: this.#beacon(joinKeys.find(tag)) });
   }

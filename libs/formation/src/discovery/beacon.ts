@@ -66,11 +66,11 @@ export type Beacon = z.infer<typeof Beacon>;
 const BEACON: RecordType<Beacon> = { name: "beacon", version: 1, payload: Beacon };
 
 /** How the sender's join key relates to this node's. */
-export type Standing = "same-key" | "other-key" | "keyless";
+export type JoinKeyRelation = "same-key" | "other-key" | "keyless";
 
 export interface ReceivedBeacon extends Beacon {
   readonly nodeId: NodeId;
-  readonly standing: Standing;
+  readonly standing: JoinKeyRelation;
 }
 
 type Start = Pick<Beacon, "bootCounter" | "instance">;
@@ -124,7 +124,7 @@ function sharedBytes({
   return encodeCbor(shared);
 }
 
-function keyRelationOf({ mac, ...plain }: Beacon, signer: Uint8Array, joinKeys: JoinKeys): Standing {
+function keyRelationOf({ mac, ...plain }: Beacon, signer: Uint8Array, joinKeys: JoinKeys): JoinKeyRelation {
   if (isKeylessTag(plain.tag)) return "keyless";
   const key = joinKeys.find(plain.tag);
   return key?.isHeldBy(signer, mac, () => sharedBytes(plain)) ? "same-key" : "other-key";

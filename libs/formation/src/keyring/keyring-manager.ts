@@ -1,11 +1,11 @@
 import type { NodeId } from "@cluster-os/identity";
-import { handRingKeys, receiveRingKeys, type KeyRing } from "@cluster-os/admission";
+import { sealRingKeys, receiveRingKeys, type KeyRing } from "@cluster-os/admission";
 import type { Address } from "@cluster-os/membership";
 import { shuffled, type Instant } from "@cluster-os/std";
 import type { FormationContext } from "../context.ts";
 import { frame } from "../records/frame.ts";
 import { admissionKey, type Ledger, type Statement } from "../records/ledger.ts";
-import { openRingHanding, openRingRequest, signRingHanding, signRingRequest } from "./ring-message.ts";
+import { openRingTransfer, openRingRequest, signRingTransfer, signRingRequest } from "./ring-message.ts";
 import { RingRotation } from "./ring-rotation.ts";
 import { RingSearch } from "./ring-search.ts";
 import { isUsableAgreementKey } from "../records/usable-key.ts";
@@ -112,9 +112,9 @@ export class KeyRingManager {
   }
 
   /** Throws a SealError, or the same errors as {@link receiveRequest}. */
-  receiveHanding(bytes: Uint8Array, from: Address, now: Instant): void {
+  receiveTransfer(bytes: Uint8Array, from: Address, now: Instant): void {
     const { genesis, ring, roster } = this.#ledger;
-    const { box, from: sender } = openRingHanding(bytes);
+    const { box, from: sender } = openRingTransfer(bytes);
     const transfer = receiveRingKeys(this.#context.sealing, box, genesis.clusterId);
     const { keys, records, revocations, admission } = transfer;
     this.#acceptAdmission(sender, admission, now);
@@ -169,8 +169,8 @@ export class KeyRingManager {
       revocations: [...revocations],
       ...(admission && { admission }),
     };
-    const box = handRingKeys(sealingKey, transfer, rng);
-    emit({ kind: "send", to: address, bytes: frame(signRingHanding(box, identity)) });
+    const box = sealRingKeys(sealingKey, transfer, rng);
+    emit({ kind: "send", to: address, bytes: frame(signRingTransfer(box, identity)) });
   }
 
   #requestKeys(to: NodeId, address: Address): void {

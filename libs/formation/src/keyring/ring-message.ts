@@ -46,12 +46,12 @@ export function openRingRequest(bytes: Uint8Array): RingRequest & { readonly nod
 }
 
 /** Signs a box from `sealRingKeys` for sending. */
-export function signRingHanding(box: Uint8Array, identity: Identity): Uint8Array {
+export function signRingTransfer(box: Uint8Array, identity: Identity): Uint8Array {
   return signRecord(TRANSFER, { box }, identity);
 }
 
 /** Throws a RecordError. The keys are trusted because of the authority's records, not because of their sender. */
-export function openRingHanding(bytes: Uint8Array): { readonly box: Uint8Array; readonly from: NodeId } {
+export function openRingTransfer(bytes: Uint8Array): { readonly box: Uint8Array; readonly from: NodeId } {
   const { payload, signer } = openRecord(TRANSFER, bytes);
   return { box: payload.box, from: nodeIdOf(signer) };
 }

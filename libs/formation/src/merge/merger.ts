@@ -1,4 +1,4 @@
-import type { MergerDecision, StandingPayload } from "@cluster-os/admission";
+import type { MergerDecision, ClusterReportPayload } from "@cluster-os/admission";
 import { compareText } from "@cluster-os/std";
 
 /*
@@ -14,9 +14,9 @@ import { compareText } from "@cluster-os/std";
  */
 
 export interface MergerObserved {
-  readonly own: StandingPayload;
+  readonly own: ClusterReportPayload;
   /** The recent reports of other clusters with the same join key. A cluster without a report is ignored. */
-  readonly others: readonly StandingPayload[];
+  readonly others: readonly ClusterReportPayload[];
   /** Whether this cluster's last decision is old enough that its API servers reject new objects. */
   readonly isSettled: boolean;
   /** Whether an administrator abandoned this cluster. Its nodes may then move to one that requires approval. */
@@ -42,8 +42,8 @@ export function planMerger({ own, others, isSettled, isGivenUp }: MergerObserved
   const living = others.filter((other) => other.decision?.kind !== "dissolved");
   const [first] = living
     .filter(({ needsApproval }) => isGivenUp || !needsApproval)
-    .toSorted(compareStandings);
-  if (first && !own.isInUse && compareStandings(first, own) < 0)
+    .toSorted(compareClusterReports);
+  if (first && !own.isInUse && compareClusterReports(first, own) < 0)
     return planYielding(decision, first, isSettled);
   const asking = living.flatMap(({ clusterId, decision: asked }) =>
     asked?.kind === "yields" && asked.other === own.clusterId
@@ -59,7 +59,7 @@ export function planMerger({ own, others, isSettled, isGivenUp }: MergerObserved
 
 function planYielding(
   decision: MergerDecision | undefined,
-  { clusterId, decision: answer }: StandingPayload,
+  { clusterId, decision: answer }: ClusterReportPayload,
   isSettled: boolean,
 ): MergerStep {
   if (decision?.kind !== "yields" || decision.other !== clusterId) return { kind: "yield", to: clusterId };
@@ -68,7 +68,7 @@ function planYielding(
 }
 
 /** Sorts the cluster that stays first: the one in use, then the larger one, then the one with the lower ID. */
-export function compareStandings(left: StandingPayload, right: StandingPayload): number {
+export function compareClusterReports(left: ClusterReportPayload, right: ClusterReportPayload): number {
   return (
     Number(right.isInUse) - Number(left.isInUse) ||
     right.nodes - left.nodes ||
@@ -80,8 +80,8 @@ export function compareStandings(left: StandingPayload, right: StandingPayload):
  * Returns the ID of the cluster that would stay, if it requires approval for each of the other's nodes. Then
  * there is no automatic merge, because those nodes would have no cluster while they wait.
  */
-export function barredBy(left: StandingPayload, right: StandingPayload): string | undefined {
-  const [host, guest] = compareStandings(left, right) < 0 ? [left, right] : [right, left];
+export function mergeBlocker(left: ClusterReportPayload, right: ClusterReportPayload): string | undefined {
+  const [host, guest] = compareClusterReports(left, right) < 0 ? [left, right] : [right, left];
   const isGoing = guest.decision?.kind === "yields" || guest.decision?.kind === "dissolved";
   return host.needsApproval && !guest.isInUse && !isGoing ? host.clusterId : undefined;
 }

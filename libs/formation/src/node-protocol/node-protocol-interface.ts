@@ -12,16 +12,16 @@ import type {
   Member,
   MembershipConfig,
   MembershipRules,
-  Misdeed,
+  MisconductReport,
   NodeDescription,
 } from "@cluster-os/membership";
 import type { AddressPlan } from "@cluster-os/mesh";
 import type { Instant, Rng } from "@cluster-os/std";
 import type { FormationConfig } from "../config.ts";
 import type { Diagnostic } from "../diagnostic.ts";
-import type { ApplicantView } from "../effect.ts";
+import type { JoiningNode } from "../effect.ts";
 import type { Discovery, RevocationDecision } from "../formation-interface.ts";
-import type { OwnStanding } from "../merge/meetings.ts";
+import type { OwnClusterReport } from "../merge/report-exchange.ts";
 import type { FormationRules } from "../rules.ts";
 import type { Epoch } from "../state.ts";
 
@@ -106,7 +106,7 @@ export type NodeProtocolInput =
   /** On a server: etcd has stored the join key for new USB images. */
   | ({ readonly kind: "join-key" } & JoinKeyDecision)
   /** On the leading server: this cluster's status, for other visible clusters with the same join key. */
-  | { readonly kind: "standing"; readonly standing: OwnStanding }
+  | { readonly kind: "standing"; readonly standing: OwnClusterReport }
   /** On a server: etcd has stored that this cluster dissolved into another. */
   | { readonly kind: "dissolve"; readonly into: string }
   /**
@@ -138,7 +138,7 @@ export type NodeProtocolEffect =
       readonly isFounder: boolean;
     }
   /** On a server: a node requests to join. Respond with an `admit` input immediately, later or never. */
-  | { readonly kind: "application"; readonly applicant: ApplicantView }
+  | { readonly kind: "application"; readonly applicant: JoiningNode }
   /**
    * On a founding server: `initialiser` must initialize Kubernetes in `epoch`. Wipe anything from a lower
    * epoch. Emitted again after a restart, until the cluster is established.
@@ -155,7 +155,7 @@ export type NodeProtocolEffect =
       readonly bytes: Uint8Array;
       readonly version: number;
     }
-  | Misdeed
+  | MisconductReport
   | { readonly kind: "message"; readonly from: NodeId; readonly topic: string; readonly body: Uint8Array }
   | { readonly kind: "diagnostic"; readonly diagnostic: Diagnostic };
 

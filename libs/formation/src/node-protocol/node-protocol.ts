@@ -18,7 +18,7 @@ import { recordName, unframe } from "../records/frame.ts";
 import { JoinKey } from "../admission/join-key.ts";
 import { ownJoinKey } from "../admission/join-keys.ts";
 import { JOIN_KEY_KEY } from "../admission/join-key-store.ts";
-import type { OtherCluster } from "../merge/meetings.ts";
+import type { OtherCluster } from "../merge/report-exchange.ts";
 import type {
   NodeProtocolEffect,
   NodeProtocolInput,

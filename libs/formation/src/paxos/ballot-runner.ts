@@ -1,6 +1,6 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { Instant, Rng } from "@cluster-os/std";
-import { answerRequest, Proposal, type Request } from "./ballot.ts";
+import { respondToRequest, Proposal, type Request } from "./ballot.ts";
 import type { AcceptorState, Ballot, BallotMessage } from "./ballot-message.ts";
 import type { FormationConfig } from "../config.ts";
 import { compareBallots, type FormationRules } from "../rules.ts";
@@ -27,7 +27,7 @@ export interface BallotRunnerOptions {
 }
 
 /** When this node proposes: immediately, after the first node in order had its chance, or not at all. */
-export type ProposerTurn = "first" | "later" | "none";
+export type ProposerPriority = "first" | "later" | "none";
 
 /**
  * How often the backoff between proposals doubles. If multicast is filtered, dozens of nodes that each know
@@ -85,7 +85,7 @@ export class BallotRunner {
     }
   }
 
-  drive(now: Instant, turn: ProposerTurn): void {
+  drive(now: Instant, turn: ProposerPriority): void {
     if (!this.#options.mayVote()) return this.stop();
     if (this.#proposal) {
       if (now >= this.#startedAt + this.#options.config.ballotTimeoutMs) return this.#abandon(now);
@@ -174,10 +174,10 @@ export class BallotRunner {
     this.#options.send(from, this.#vote(request));
   }
 
-  #vote(request: Request): ReturnType<typeof answerRequest>["answer"] {
+  #vote(request: Request): ReturnType<typeof respondToRequest>["answer"] {
     const { load, save, electorate, rules } = this.#options;
     const before = load();
-    const { state, answer } = answerRequest(before, request, electorate(), rules);
+    const { state, answer } = respondToRequest(before, request, electorate(), rules);
     if (state !== before) save(state);
     return answer;
   }

@@ -15,15 +15,15 @@ import type { FormationRules } from "../rules.ts";
  */
 
 export type Request = Extract<BallotMessage, { kind: "prepare" | "accept" }>;
-export type Answer = Extract<BallotMessage, { kind: "promise" | "accepted" | "reject" }>;
+export type BallotResponse = Extract<BallotMessage, { kind: "promise" | "accepted" | "reject" }>;
 
 /** Returns an acceptor's next state and its response. `electorate` is the number of voters that it knows of. */
-export function answerRequest(
+export function respondToRequest(
   state: AcceptorState,
   request: Request,
   electorate: number,
   rules: FormationRules,
-): { readonly state: AcceptorState; readonly answer: Answer } {
+): { readonly state: AcceptorState; readonly answer: BallotResponse } {
   const { ballot } = request;
   switch (request.kind) {
     case "prepare": {
@@ -48,7 +48,7 @@ export function answerRequest(
   }
 }
 
-function rejection(ballot: Ballot, promised: Ballot): Answer {
+function rejection(ballot: Ballot, promised: Ballot): BallotResponse {
   return { kind: "reject", ballot, promised };
 }
 
@@ -95,7 +95,7 @@ export class Proposal {
     return this.#value === undefined ? this.#promises.has(nodeId) : this.#accepts.has(nodeId);
   }
 
-  count(from: NodeId, answer: Extract<Answer, { kind: "promise" | "accepted" }>): void {
+  count(from: NodeId, answer: Extract<BallotResponse, { kind: "promise" | "accepted" }>): void {
     // A larger reported electorate raises the quorum of both phases.
     this.#electorate = Math.max(this.#electorate, answer.electorate);
     if (answer.kind === "accepted") this.#accepts.add(from);

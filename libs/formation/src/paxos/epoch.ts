@@ -4,7 +4,7 @@ import { signingKeyFromSeed } from "@cluster-os/identity";
 import { utf8, type Instant } from "@cluster-os/std";
 import { z } from "zod";
 import { BallotMessage } from "./ballot-message.ts";
-import { BallotRunner, type ProposerTurn } from "./ballot-runner.ts";
+import { BallotRunner, type ProposerPriority } from "./ballot-runner.ts";
 import { diagnose, type FormationContext } from "../context.ts";
 import type { Ledger } from "../records/ledger.ts";
 import { Epoch } from "../state.ts";
@@ -140,7 +140,7 @@ export class EpochBallot {
     return this.#context.rules.mayVote({ epoch, joined: this.#state.joined });
   }
 
-  #priority(now: Instant): ProposerTurn {
+  #priority(now: Instant): ProposerPriority {
     const { current, ballots, joined } = this.#state;
     if (!current) return "none";
     const next = current.epoch + 1;

@@ -11,15 +11,20 @@ import {
   type RecordType,
 } from "@cluster-os/identity";
 import { createGenesis, GENESIS_RING_KEY_ID, type Founder } from "@cluster-os/admission";
-import { canServe, electServers, isOptedOut, serverPenalty, voterCount } from "@cluster-os/election";
+import { canBeServer, electServers, isOptedOut, serverPenalty, voterCount } from "@cluster-os/election";
 import { describeAddressPlan, type AddressPlan } from "@cluster-os/mesh";
 import type { Address } from "@cluster-os/membership";
 import { compareText, describeError, type Instant } from "@cluster-os/std";
 import { z } from "zod";
 import { Bytes } from "../records/fields.ts";
 import { BallotMessage } from "./ballot-message.ts";
-import { BallotRunner, type ProposerTurn } from "./ballot-runner.ts";
-import { configuredPlans, foundingPlan, needsLease, type FounderNetworks } from "./founding-plan.ts";
+import { BallotRunner, type ProposerPriority } from "./ballot-runner.ts";
+import {
+  configuredPlans,
+  initialAddressPlan,
+  needsLease,
+  type FounderNetworks,
+} from "./initial-address-plan.ts";
 import { diagnose, type FormationContext } from "../context.ts";
 import { frame } from "../records/frame.ts";
 import type { Neighbour } from "../discovery/neighbours.ts";
@@ -155,7 +160,7 @@ export class GenesisBallot {
     this.#sendTo(address, { kind: "decided", value: record });
   }
 
-  #priority(now: Instant): ProposerTurn {
+  #priority(now: Instant): ProposerPriority {
     const { identity, neighbours, config, store } = this.#context;
     const isMemberNear = neighbours.seenSince(
       now - MEMBER_BEACONS * config.memberBeaconMs,
@@ -184,8 +189,8 @@ export class GenesisBallot {
 
   #hasEligibleServer(now: Instant): boolean {
     return (
-      canServe(this.#context.serverLimits()) ||
-      this.candidates(now).some(({ beacon }) => canServe(beacon.serverLimits))
+      canBeServer(this.#context.serverLimits()) ||
+      this.candidates(now).some(({ beacon }) => canBeServer(beacon.serverLimits))
     );
   }
 
@@ -294,7 +299,7 @@ export class GenesisBallot {
       zone: (nodeId: NodeId) => nodes.get(nodeId)?.zone,
     };
     const members = founders
-      .filter(({ nodeId }) => canServe(nodes.get(nodeId)?.serverLimits))
+      .filter(({ nodeId }) => canBeServer(nodes.get(nodeId)?.serverLimits))
       .map(({ nodeId }) => ({ nodeId, isAlive: true }));
     return electServers({ members, current: [], policy }).servers;
   }
@@ -308,7 +313,7 @@ export class GenesisBallot {
 
   #chooseAddressPlan(candidates: readonly Neighbour[]): AddressPlan | undefined {
     try {
-      return foundingPlan(this.#networks(candidates));
+      return initialAddressPlan(this.#networks(candidates));
     } catch (error) {
       diagnose(this.#context, { kind: "no-address-plan", reason: describeError(error) }, this.#now);
       return undefined;

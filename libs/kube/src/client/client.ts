@@ -273,7 +273,7 @@ export class KubeClient implements Disposable {
   #explain(operation: string, cause: unknown, signal: AbortSignal | undefined, deadline: Deadline): unknown {
     if (signal?.aborted) return signal.reason;
     if (cause instanceof KubeError) return cause;
-    if (deadline.isOver) {
+    if (deadline.hasExpired) {
       const message = `cannot ${operation}: ${this.#transport.server} stopped responding`;
       return new KubeError(message, { reason: "Timeout" }, { cause });
     }

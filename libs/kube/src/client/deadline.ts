@@ -18,7 +18,7 @@ export class Deadline implements Disposable {
   }
 
   /** Whether the timeout has expired. An abort of `outer` does not set this. */
-  get isOver(): boolean {
+  get hasExpired(): boolean {
     return this.#isOver;
   }
 

@@ -12,7 +12,7 @@ import type { KubeClient, Selection } from "../client/client.ts";
 import { KubeError } from "../client/error.ts";
 import { keyOf, type KubeObject } from "../object.ts";
 import type { Resource } from "../resource.ts";
-import { type Act, BACKOFF, type Ending, isSeen, planNext, STALE_LISTS } from "./plan.ts";
+import { type InformerAction, BACKOFF, type ActionResult, isSeen, planNext, STALE_LISTS } from "./plan.ts";
 import { type Indexers, Store } from "./store.ts";
 import { WatchGroup, type WatchGroupMember } from "./watch-group.ts";
 
@@ -144,7 +144,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
   async #run(): Promise<void> {
     const { signal } = this.#stop;
     const { client, rng, clock, backoff = BACKOFF } = this.#options;
-    for (let action: Act = "list"; ;) {
+    for (let action: InformerAction = "list"; ;) {
       const startedAt = clock.now();
       const result = await this.#execute(action);
       if (signal.aborted) return;
@@ -159,13 +159,13 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
         const hasTimedOut = result instanceof KubeError && result.reason === "Timeout";
         WatchGroup.of(client).leave(this.#member, { hasTimedOut });
       }
-      action = next.act;
+      action = next.action;
       if (next.afterMs > 0) await delay(next.afterMs, signal).catch(() => {});
       if (signal.aborted) return;
     }
   }
 
-  async #execute(action: Act): Promise<Ending> {
+  async #execute(action: InformerAction): Promise<ActionResult> {
     try {
       switch (action) {
         case "list":
@@ -188,7 +188,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     }
   }
 
-  async #list(): Promise<Ending> {
+  async #list(): Promise<ActionResult> {
     const { objects, version } = await this.#pages({});
     // A list from a lagging server would roll the store back.
     const isStale = isSeen(version, this.#version) && version !== this.#version;
@@ -203,7 +203,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     return "done";
   }
 
-  async #audit(): Promise<Ending> {
+  async #audit(): Promise<ActionResult> {
     const { clock, auditEveryMs = 600_000, metrics } = this.#options;
     this.#auditAt = clock.now() + this.#jittered(auditEveryMs);
     const { objects } = await this.#pages({ resourceVersion: this.#version, resourceVersionMatch: "Exact" });
@@ -230,7 +230,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     }
   }
 
-  async #watch(): Promise<Ending> {
+  async #watch(): Promise<ActionResult> {
     const restart = (this.#restart = new AbortController());
     const stop = (): void => restart.abort();
     this.#stop.signal.addEventListener("abort", stop);
@@ -257,7 +257,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
     return { watchMs: longMs, inactivityMs: longMs * 1.25 };
   }
 
-  async #consume(signal: AbortSignal): Promise<Ending> {
+  async #consume(signal: AbortSignal): Promise<ActionResult> {
     const { client, resource, selection, clock } = this.#options;
     const { watchMs, inactivityMs } = this.#watchTimes();
     const startedAt = clock.now();
@@ -296,7 +296,7 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
   }
 
   #reportFailure(
-    action: Act,
+    action: InformerAction,
     error: KubeError,
     next: { readonly failures: number; readonly afterMs: number },
   ): void {

@@ -7,13 +7,13 @@ import type { KubeError } from "../client/error.ts";
  * - watch: stream the changes after the last seen version.
  * - audit: fetch all objects at the last seen version. They match the store unless an event was missed.
  */
-export type Act = "list" | "watch" | "audit";
+export type InformerAction = "list" | "watch" | "audit";
 
 /** The result of an action. "stalled": a watch closed at once without events. "stale": a list was older than the store. */
-export type Ending = "done" | "stalled" | "stale" | KubeError;
+export type ActionResult = "done" | "stalled" | "stale" | KubeError;
 
-export interface NextAct {
-  readonly act: Act;
+export interface NextAction {
+  readonly action: InformerAction;
   /** The delay before the action, in milliseconds. */
   readonly afterMs: number;
   /** The number of consecutive failures. */
@@ -28,29 +28,29 @@ export const STALE_LISTS = 5;
 
 /** Chooses the informer's next action from the result of the last one. */
 export function planNext(
-  action: Act,
-  result: Ending,
+  action: InformerAction,
+  result: ActionResult,
   state: { readonly failures: number; readonly isAuditDue: boolean; readonly backoff: BackoffPolicy },
   rng: Rng,
-): NextAct {
+): NextAction {
   if (result === "done") {
     // A successful list does not reset the failures. Otherwise lists and failing watches would alternate without backoff.
-    if (action !== "watch") return { act: "watch", afterMs: 0, failures: state.failures };
-    return { act: state.isAuditDue ? "audit" : "watch", afterMs: 0, failures: 0 };
+    if (action !== "watch") return { action: "watch", afterMs: 0, failures: state.failures };
+    return { action: state.isAuditDue ? "audit" : "watch", afterMs: 0, failures: 0 };
   }
   const failures = state.failures + 1;
   const afterMs = backoffMs(state.backoff, failures, rng);
-  if (result === "stalled") return { act: "watch", afterMs, failures };
-  if (result === "stale") return { act: "list", afterMs, failures };
+  if (result === "stalled") return { action: "watch", afterMs, failures };
+  if (result === "stale") return { action: "list", afterMs, failures };
   // The requested version has been compacted, so list again. The first attempt needs no delay.
-  if (result.isExpired) return { act: "list", afterMs: failures === 1 ? 0 : afterMs, failures };
+  if (result.isExpired) return { action: "list", afterMs: failures === 1 ? 0 : afterMs, failures };
   const wait = Math.max(afterMs, result.retryAfterMs ?? 0);
-  if (action === "list") return { act: "list", afterMs: wait, failures };
+  if (action === "list") return { action: "list", afterMs: wait, failures };
   // If every watch is cut off, for example by a proxy with a one-minute limit, none ends cleanly, so audit after those too. Do
   // not add an audit to the load of a server that returns errors. A failed audit waits for the next interval, because the watch
   // matters more.
   const isCut = action === "watch" && result.status === undefined;
-  return { act: isCut && state.isAuditDue ? "audit" : "watch", afterMs: wait, failures };
+  return { action: isCut && state.isAuditDue ? "audit" : "watch", afterMs: wait, failures };
 }
 
 /**

@@ -56,7 +56,7 @@ export interface LeaseContent {
   readonly successor?: string;
 }
 
-export type ElectionAct =
+export type ElectionAction =
   /** Acquires or renews the Lease. */
   | ({ readonly kind: "create" | "replace" } & LeaseContent)
   /** Volunteers as the successor that the leader has requested. */
@@ -69,7 +69,7 @@ export function planElection(
   { identity, isMisplaced }: Candidate,
   now: { readonly at: Instant; readonly wallTime: number },
   leaseMs: number,
-): ElectionAct {
+): ElectionAction {
   const renewTime = microTime(now.wallTime);
   const claim = { holderIdentity: identity, leaseDurationSeconds: Math.ceil(leaseMs / 1000), renewTime };
   if (seen === undefined)

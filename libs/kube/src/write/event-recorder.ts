@@ -4,7 +4,7 @@ import { when } from "../client/error.ts";
 import type { KubeObject } from "../object.ts";
 import { RESOURCES } from "../resource.ts";
 import { microTime } from "../well-known.ts";
-import { EventBook, type EventWrite, type Occurrence } from "./event-book.ts";
+import { EventCorrelator, type EventWrite, type Occurrence } from "./event-correlator.ts";
 
 export interface EventRecorderOptions {
   readonly client: KubeClient;
@@ -23,7 +23,7 @@ const BACKLOG = 1000;
 /** Records Kubernetes Events. It never blocks or throws: an event that cannot be written is logged. */
 export class EventRecorder {
   readonly #options: EventRecorderOptions;
-  readonly #correlator = new EventBook();
+  readonly #correlator = new EventCorrelator();
   #last: Promise<void> = Promise.resolve();
   #waiting = 0;
 

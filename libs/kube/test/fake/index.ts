@@ -1,4 +1,5 @@
 /** An in-memory API server with fault injection. */
 export * from "./faults.ts";
 export { FakeApiServer } from "./server.ts";
-export { Refusal, World, type Entry } from "./world.ts";
+export { StatusError, World, type Entry } from "./world.ts";
+export * from "./deprecated.ts";

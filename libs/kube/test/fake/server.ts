@@ -11,7 +11,7 @@ import {
   type Resource,
 } from "../../src/index.ts";
 import { NO_FAULTS, type Faults, type WatchFault } from "./faults.ts";
-import { type Entry, Refusal, World } from "./world.ts";
+import { type Entry, StatusError, World } from "./world.ts";
 
 /** The target of a request, parsed from its path. */
 interface Target {
@@ -99,7 +99,7 @@ export class FakeApiServer implements AsyncDisposable {
         case "status":
           if (fault.retryAfterSeconds !== undefined)
             response.setHeader("retry-after", fault.retryAfterSeconds);
-          throw new Refusal(fault.code, fault.code === 410 ? "Expired" : "Injected");
+          throw new StatusError(fault.code, fault.code === 410 ? "Expired" : "Injected");
         case "slow":
           await new Promise((resolve) => setTimeout(resolve, fault.ms));
           break;
@@ -115,7 +115,7 @@ export class FakeApiServer implements AsyncDisposable {
       respond(response, 200, this.#execute(verb, target, url.searchParams, body, lag));
     } catch (error) {
       const { code, reason, message } =
-        error instanceof Refusal ? error : new Refusal(500, "InternalError", String(error));
+        error instanceof StatusError ? error : new StatusError(500, "InternalError", String(error));
       respond(response, code, { kind: "Status", apiVersion: "v1", status: "Failure", code, reason, message });
     }
   }
@@ -147,7 +147,7 @@ export class FakeApiServer implements AsyncDisposable {
       case "delete":
         return this.world.delete(plural, key);
       default:
-        throw new Refusal(405, "MethodNotAllowed");
+        throw new StatusError(405, "MethodNotAllowed");
     }
   }
 
@@ -267,7 +267,7 @@ export class FakeApiServer implements AsyncDisposable {
       if (plural !== resource.plural) continue;
       return { resource, name, subresource, namespace: isInNamespace ? parts[1] : undefined };
     }
-    throw new Refusal(404, "NotFound", `the server could not find the requested resource ${path}`);
+    throw new StatusError(404, "NotFound", `the server could not find the requested resource ${path}`);
   }
 }
 

@@ -11,7 +11,7 @@ export interface Entry {
   readonly previous: AnyObject | undefined;
 }
 
-export class Refusal extends Error {
+export class StatusError extends Error {
   readonly code: number;
   readonly reason: string;
 
@@ -48,7 +48,8 @@ export class World {
 
   /** Returns the changes of a resource after `version`. */
   since(resource: string, version: number): readonly Entry[] {
-    if (version < this.#compacted) throw new Refusal(410, "Expired", `too old resource version: ${version}`);
+    if (version < this.#compacted)
+      throw new StatusError(410, "Expired", `too old resource version: ${version}`);
     return this.#log.slice(this.#indexAfter(version)).filter((entry) => entry.resource === resource);
   }
 
@@ -63,7 +64,7 @@ export class World {
   /** Returns all objects of a resource by key, at `version`. */
   at(resource: string, version = this.version): ReadonlyMap<string, AnyObject> {
     if (version < this.#compacted)
-      throw new Refusal(410, "Expired", `the version ${version} is no longer kept`);
+      throw new StatusError(410, "Expired", `the version ${version} is no longer kept`);
     const objects = new Map(this.#objects.get(resource));
     for (const { key, previous } of this.since(resource, version).toReversed()) {
       if (previous === undefined) objects.delete(key);
@@ -74,14 +75,14 @@ export class World {
 
   get(resource: string, key: string): AnyObject {
     const object = this.#objects.get(resource)?.get(key);
-    if (object === undefined) throw new Refusal(404, "NotFound", `${resource} "${key}" not found`);
+    if (object === undefined) throw new StatusError(404, "NotFound", `${resource} "${key}" not found`);
     return object;
   }
 
   create(resource: string, object: AnyObject): AnyObject {
     const key = keyOf(object.metadata);
     if (this.#objects.get(resource)?.has(key))
-      throw new Refusal(409, "AlreadyExists", `${resource} "${key}" already exists`);
+      throw new StatusError(409, "AlreadyExists", `${resource} "${key}" already exists`);
     this.#uid += 1;
     const metadata = { uid: `uid-${this.#uid}`, generation: 1, creationTimestamp: "2026-01-01T00:00:00Z" };
     return this.#write("ADDED", resource, { ...object, metadata: { ...object.metadata, ...metadata } });
@@ -91,7 +92,7 @@ export class World {
     const known = this.get(resource, keyOf(object.metadata));
     const { resourceVersion } = object.metadata;
     if (resourceVersion !== undefined && resourceVersion !== known.metadata.resourceVersion)
-      throw new Refusal(409, "Conflict", "the object has been modified");
+      throw new StatusError(409, "Conflict", "the object has been modified");
     return this.#update(resource, known, object, as);
   }
 
@@ -99,7 +100,7 @@ export class World {
     const known = this.get(resource, key);
     const wanted = patch.metadata?.resourceVersion;
     if (wanted !== undefined && wanted !== known.metadata.resourceVersion)
-      throw new Refusal(409, "Conflict", "the object has been modified");
+      throw new StatusError(409, "Conflict", "the object has been modified");
     return this.#update(resource, known, merge(known, patch, "merge-patch") as AnyObject, as);
   }
 

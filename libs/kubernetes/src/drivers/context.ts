@@ -34,7 +34,7 @@ export async function attempt(
 }
 
 /** Runs tasks concurrently. The first failure aborts the others and is rethrown. */
-export async function together(
+export async function runConcurrently(
   signal: AbortSignal,
   ...tasks: readonly ((signal: AbortSignal) => Promise<void>)[]
 ): Promise<void> {

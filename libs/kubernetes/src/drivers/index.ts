@@ -3,7 +3,8 @@ export type { Command, CommandResult, Host, HttpsRequest, HttpsResponse } from "
 export { installedDistributions, openDistribution } from "./installed.ts";
 export { k3sDistribution } from "./k3s/distribution.ts";
 export { kubeadmDistribution } from "./kubeadm/distribution.ts";
-export { patientHost } from "./host/patient-host.ts";
+export { scaleHostTimeouts } from "./host/scale-host-timeouts.ts";
 export { linuxHost } from "./host/linux-host.ts";
 export type { DistributionOptions } from "./options.ts";
-export { witnessedHost } from "./host/witnessed-host.ts";
+export { observedHost } from "./host/observed-host.ts";
+export * from "./deprecated.ts";

@@ -23,7 +23,7 @@ export interface DistributionOptions {
 export const RESET_TIMEOUT_MS = 120_000;
 
 /** Creates a driver's context. A successful `prepare` is cached, because every operation calls it. */
-export function makeContext(
+export function createContext(
   options: DistributionOptions,
   prepareHost: (context: Pick<Context, "host">, signal: AbortSignal) => Promise<void>,
 ): Context {

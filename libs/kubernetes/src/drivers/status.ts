@@ -1,12 +1,12 @@
 import type { EtcdMemberStatus, KubernetesStatus } from "../distribution.ts";
-import { membersOutOfRoom } from "../plan/etcd.ts";
+import { membersOutOfSpace } from "../plan/etcd.ts";
 import { API_SERVER_PORT, API_URL, PATHS, UNITS } from "../settings.ts";
 import type { Context } from "./context.ts";
 import { Etcd, KUBEADM_ETCD, type EtcdAccess } from "./etcd/etcd.ts";
-import { knownPlacement } from "./kubeadm/machine.ts";
+import { readPlacement } from "./kubeadm/host-setup.ts";
 
 /** A node's role, with the unit and the etcd endpoint from which its status is read. */
-export interface Look {
+export interface DetectedRole {
   readonly kind: KubernetesStatus["kind"];
   /** The unit that runs the kubelet. */
   readonly unit: string;
@@ -15,7 +15,7 @@ export interface Look {
 
 export async function readStatus(
   context: Context,
-  role: Look,
+  role: DetectedRole,
   signal: AbortSignal,
 ): Promise<KubernetesStatus> {
   const { kind } = role;
@@ -30,7 +30,7 @@ export async function readStatus(
 }
 
 /** Detects the node's role from the files that kubeadm writes. */
-export async function lookAtMachine({ host }: Context): Promise<Look> {
+export async function detectKubeadmRole({ host }: Context): Promise<DetectedRole> {
   const role = { unit: UNITS.kubelet, etcd: KUBEADM_ETCD };
   if ((await host.readFile(`${PATHS.manifests}/kube-apiserver.yaml`)) !== undefined)
     return { kind: "server", ...role };
@@ -46,9 +46,7 @@ async function isApiReady(
   const ca = await context.host.readFile(PATHS.caCertificate);
   if (ca === undefined) return false;
   const isLocal = kind === "server";
-  const base = isLocal
-    ? `https://${(await knownPlacement(context)).meshAddress}:${API_SERVER_PORT}`
-    : API_URL;
+  const base = isLocal ? `https://${(await readPlacement(context)).meshAddress}:${API_SERVER_PORT}` : API_URL;
   try {
     const request = { method: "GET", url: `${base}/readyz`, ca, timeoutMs: 2000, isLook: isLocal } as const;
     return (await context.host.request(request, signal)).status === 200;
@@ -75,7 +73,7 @@ async function readEtcd(
       isLearner,
       healthy: statuses[at] !== undefined,
     }));
-    const isEtcdFull = statuses.some((status) => status && membersOutOfRoom(status).length > 0);
+    const isEtcdFull = statuses.some((status) => status && membersOutOfSpace(status).length > 0);
     const leader = members.find((member) => member.ID === leaderId)?.name;
     return { etcdMembers, leader, ...(isEtcdFull && { isEtcdFull }) };
   } catch {

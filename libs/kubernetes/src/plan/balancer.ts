@@ -3,7 +3,7 @@ import { serverArguments, type BalancedServer } from "../render/haproxy.ts";
 /** A server in a running HAProxy. */
 export interface RunningServer extends BalancedServer {
   /** Whether the server was disabled earlier and gets no connections. */
-  readonly isOut: boolean;
+  readonly isDisabled: boolean;
 }
 
 /** The bit of `srv_admin_state` for forced maintenance (HAProxy management guide, "show servers state"). */
@@ -22,7 +22,7 @@ export function parseServersState(response: string): readonly RunningServer[] {
         backend: field("be_name") as BalancedServer["backend"],
         name: field("srv_name"),
         address: field("srv_addr"),
-        isOut: (Number(field("srv_admin_state")) & FORCED_MAINTENANCE) !== 0,
+        isDisabled: (Number(field("srv_admin_state")) & FORCED_MAINTENANCE) !== 0,
       };
     });
 }
@@ -42,11 +42,11 @@ export function planServers(
     return undefined;
   const enableCommands = wanted.flatMap((server) => {
     const id = idOf(server);
-    const isEnabled = known.get(id)?.isOut === false;
+    const isEnabled = known.get(id)?.isDisabled === false;
     if (isEnabled) return [];
     const added = [`add server ${id} ${serverArguments(server, patience)}`, `enable health ${id}`];
     // HAProxy assumes that a new server is up. One that was never checked must pass a health check first.
-    const wasChecked = running.some(({ name, isOut }) => name === server.name && !isOut);
+    const wasChecked = running.some(({ name, isDisabled: isOut }) => name === server.name && !isOut);
     return [
       ...(known.has(id) ? [] : added),
       `enable server ${id}`,
@@ -55,7 +55,7 @@ export function planServers(
   });
   const kept = new Set(wanted.map(idOf));
   const disableCommands = running
-    .filter((server) => !server.isOut && !kept.has(idOf(server)))
+    .filter((server) => !server.isDisabled && !kept.has(idOf(server)))
     .flatMap((server) => {
       const isGone = !wanted.some(({ name }) => name === server.name);
       // Also close its connections in the "alone" backend.

@@ -16,13 +16,13 @@ export type CertificateState = "current" | "due" | "urgent" | "expired" | "begun
 export const CERTIFICATE_LIFE_MS = 365 * 86_400_000;
 
 /** Longer than any hardware lasts, because the CA certificate is not renewed and all authentication depends on it. */
-export const AUTHORITY_LIFE_MS = 30 * CERTIFICATE_LIFE_MS;
+export const CA_LIFE_MS = 30 * CERTIFICATE_LIFE_MS;
 
 /**
  * Evaluates the certificate that expires first. Its notBefore does not show its age, because kubeadm copies that from the CA. So
  * the age is derived from `lifeMs`, the lifetime of newly issued certificates.
  */
-export function judgeCertificates(
+export function evaluateCertificates(
   expiries: readonly number[],
   { wallTime, lifeMs }: { readonly wallTime: number; readonly lifeMs: number },
 ): Exclude<CertificateState, "begun"> {
@@ -34,7 +34,7 @@ export function judgeCertificates(
 }
 
 /** Returns the expiry of a PEM certificate in Unix milliseconds, or 0 (expired) if it cannot be parsed. */
-export function endOfCertificate(pem: string): number {
+export function certificateExpiry(pem: string): number {
   try {
     return Date.parse(new X509Certificate(pem).validTo);
   } catch {

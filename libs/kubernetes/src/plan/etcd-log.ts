@@ -16,7 +16,7 @@ export interface FilePatch {
  * entry without learning that it was committed, and dropping that entry would lose an acknowledged write. `firstIndex` is the
  * file's first entry index, from its name. Throws if the file is not such a log.
  */
-export function agreeOnAll(file: Uint8Array, firstIndex: bigint): FilePatch {
+export function commitAllEntries(file: Uint8Array, firstIndex: bigint): FilePatch {
   const { end, checksum, state, lastIndex } = readLog(file);
   if (!state) throw new Error("etcd's log does not record which entries were committed");
   const { 1: term = 0n, 2: vote = 0n } = readFields(state).numbers;

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { MachinePlacement, ServerAddress } from "../distribution.ts";
+import type { BasePlacement, ServerAddress } from "../distribution.ts";
 import { ETCD_QUOTA_BYTES, etcdOptions, PATHS } from "../settings.ts";
 
 /** The JSON gateway's member list response. 64-bit numbers are decimal strings, and default values are omitted. */
@@ -38,7 +38,7 @@ const ALARM = /^memberID:\s*(\d+)\s+alarm:\s*(\w+)/;
  * Returns whether a member is healthy. Other members' alarms do not count. Neither does its own NOSPACE alarm, because it still
  * votes, and a replacement would be just as full.
  */
-export function isWell({ header, errors }: MemberStatus): boolean {
+export function isMemberHealthy({ header, errors }: MemberStatus): boolean {
   return errors.every((error) => {
     const [, id, alarm] = ALARM.exec(error) ?? [];
     return id !== undefined && (id !== header.member_id || alarm === "NOSPACE");
@@ -46,7 +46,7 @@ export function isWell({ header, errors }: MemberStatus): boolean {
 }
 
 /** Returns the IDs of the members with a NOSPACE alarm. etcd rejects writes while there is one. */
-export function membersOutOfRoom({ errors }: MemberStatus): readonly string[] {
+export function membersOutOfSpace({ errors }: MemberStatus): readonly string[] {
   return errors.flatMap((error) => {
     const [, id, alarm] = ALARM.exec(error) ?? [];
     return id !== undefined && alarm === "NOSPACE" ? [id] : [];
@@ -54,7 +54,7 @@ export function membersOutOfRoom({ errors }: MemberStatus): readonly string[] {
 }
 
 /** Returns whether a member is below 80% of its quota: now (`dbSize`), or after defragmentation (`dbSizeInUse`). */
-export function hasRoom(status: MemberStatus, size: "dbSize" | "dbSizeInUse" = "dbSize"): boolean {
+export function hasFreeSpace(status: MemberStatus, size: "dbSize" | "dbSizeInUse" = "dbSize"): boolean {
   return status[size] < 0.8 * status.dbSizeQuota;
 }
 
@@ -89,7 +89,7 @@ export function initialCluster(
 
 /** Returns the arguments of the temporary etcd that catches up: kubeadm's, but it serves clients only on loopback. */
 export function etcdArguments(
-  placement: Pick<MachinePlacement, "nodeName" | "meshAddress">,
+  placement: Pick<BasePlacement, "nodeName" | "meshAddress">,
   cluster: string,
   patience = 1,
 ): readonly string[] {

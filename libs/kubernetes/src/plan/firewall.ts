@@ -1,4 +1,4 @@
-import type { MachinePlacement } from "../distribution.ts";
+import type { BasePlacement } from "../distribution.ts";
 
 /** A rule that must be appended to an iptables chain. */
 export interface FirewallRule {
@@ -14,7 +14,7 @@ const MARK = ["-m", "comment", "--comment", "cluster-os"];
  * traffic that leaves the cluster. Inside the cluster, pods keep their source address, because on the mesh it proves which node
  * sent a packet.
  */
-export function firewallRules(placement: MachinePlacement, meshInterface: string): readonly FirewallRule[] {
+export function firewallRules(placement: BasePlacement, meshInterface: string): readonly FirewallRule[] {
   const { pods } = placement.addressPlan;
   return [
     { table: "filter", chain: "FORWARD", match: ["-s", pods, ...MARK, "-j", "ACCEPT"] },

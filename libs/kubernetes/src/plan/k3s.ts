@@ -26,7 +26,7 @@ export function secretOf(token: string): string {
  * Converts a k3s etcd member to the form that the driver expects. k3s appends eight random hexadecimal digits to the node name,
  * and lists only the gRPC port; HTTP is served on another port.
  */
-export function seenAsNode(member: EtcdMember): EtcdMember {
+export function normalizeK3sMember(member: EtcdMember): EtcdMember {
   return {
     ...member,
     name: member.name.replace(/-[0-9a-f]{8}$/, ""),

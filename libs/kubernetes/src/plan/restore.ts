@@ -5,7 +5,7 @@ export interface RestoreObserved {
   /** The static pods that have an active manifest. */
   readonly manifests: readonly string[];
   /** The static pods whose manifests are saved for the duration of the restore. */
-  readonly kept: readonly string[];
+  readonly savedManifests: readonly string[];
   /** Whether a complete copy of the restore source is saved. */
   readonly hasSource: boolean;
   /** Whether etcd's data directory is not empty. */
@@ -33,7 +33,7 @@ export type RestoreStep =
  * never changed in place, and a marker records completion.
  */
 export function planRestore(observed: RestoreObserved): RestoreStep {
-  const { manifests, kept, hasSource, hasData, isRestored } = observed;
+  const { manifests, savedManifests: kept, hasSource, hasData, isRestored } = observed;
   const areSaved = CONTROL_PLANE_PODS.every((pod) => kept.includes(pod));
   if (isRestored) return { kind: "start" };
   if (!areSaved) {

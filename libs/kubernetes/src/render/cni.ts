@@ -1,10 +1,10 @@
-import type { MachinePlacement } from "../distribution.ts";
+import type { BasePlacement } from "../distribution.ts";
 
 /**
  * Renders the CNI configuration: a bridge that owns the node's pod network. The mesh routes pod traffic between nodes, so there
  * is no second encapsulation and no NAT between pods.
  */
-export function renderCniConfig(placement: Pick<MachinePlacement, "podNetwork" | "meshMtu">): string {
+export function renderCniConfig(placement: Pick<BasePlacement, "podNetwork" | "meshMtu">): string {
   const conflist = {
     cniVersion: "1.0.0",
     name: "cluster-os",

@@ -1,4 +1,4 @@
-import type { MachineFacts } from "../machine.ts";
+import type { HostFacts } from "../host-facts.ts";
 import { PAUSE_IMAGE } from "../settings.ts";
 
 /** Not in a container, where each layer would flush the host's whole file system. */
@@ -7,7 +7,7 @@ const FLUSH_PULLS = `  # Without this, a power cut after a pull can leave empty 
 `;
 
 /** Renders containerd's configuration for this host, in the format of containerd 1.7 (version 2). */
-export function renderContainerdConfig(facts: MachineFacts): string {
+export function renderContainerdConfig(facts: HostFacts): string {
   return `# Rendered by cluster-os-bootstrap for this machine. Changes are overwritten.
 version = 2
 

@@ -1,6 +1,6 @@
-import type { MachinePlacement } from "../distribution.ts";
+import type { BasePlacement } from "../distribution.ts";
 import { K3S, K3S_ETCD_HTTP_PORT } from "../k3s-settings.ts";
-import type { MachineFacts } from "../machine.ts";
+import type { HostFacts } from "../host-facts.ts";
 import { API_NAME, API_SERVER_PORT, API_URL, CLUSTER_DOMAIN, etcdOptions, PAUSE_IMAGE } from "../settings.ts";
 import { apiServerArgs, controllerManagerArgs, leaderElectionArgs } from "./controllers.ts";
 import { yamlDocuments } from "./document.ts";
@@ -15,7 +15,7 @@ export type ServerStart = "found" | "join";
  * The server must switch to "join" afterwards, or it would create a second cluster after losing its data (k3s-io/k3s issue
  * 13623). `patience` is the timeout scale.
  */
-export function renderServerConfig(placement: MachinePlacement, start: ServerStart, patience = 1): string {
+export function renderServerConfig(placement: BasePlacement, start: ServerStart, patience = 1): string {
   const { addressPlan, meshAddress } = placement;
   return yamlDocuments({
     ...(start === "found" ? { "cluster-init": true } : { server: API_URL }),
@@ -57,7 +57,7 @@ export function renderServerConfig(placement: MachinePlacement, start: ServerSta
 }
 
 /** Renders the k3s configuration of a worker (docs.k3s.io/cli/agent). */
-export function renderAgentConfig(placement: MachinePlacement): string {
+export function renderAgentConfig(placement: BasePlacement): string {
   return yamlDocuments({
     server: API_URL,
     "token-file": K3S.joinToken,
@@ -68,7 +68,7 @@ export function renderAgentConfig(placement: MachinePlacement): string {
 }
 
 /** The settings that servers and workers share. */
-function nodeConfig(placement: MachinePlacement): Readonly<Record<string, unknown>> {
+function nodeConfig(placement: BasePlacement): Readonly<Record<string, unknown>> {
   return {
     "node-name": placement.nodeName,
     "node-ip": placement.meshAddress,
@@ -91,8 +91,8 @@ function nodeConfig(placement: MachinePlacement): Readonly<Record<string, unknow
  * detects the cgroup driver itself.
  */
 export function renderKubeletDropIn(
-  placement: MachinePlacement,
-  facts: MachineFacts,
+  placement: BasePlacement,
+  facts: HostFacts,
   patience = 1,
   previous?: string,
 ): string {
@@ -110,7 +110,7 @@ export function renderKubeletDropIn(
  * Renders the resolv.conf for pods that use the node's name servers. Without it, k3s would fall back to a public resolver if the
  * node has none that a pod can reach.
  */
-export function renderResolvConf(facts: Pick<MachineFacts, "nameservers">): string {
+export function renderResolvConf(facts: Pick<HostFacts, "nameservers">): string {
   return facts.nameservers.map((address) => `nameserver ${address}\n`).join("");
 }
 

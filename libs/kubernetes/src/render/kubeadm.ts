@@ -1,6 +1,6 @@
 import type { KubeadmServerCredentials } from "../credentials.ts";
-import type { NetworkPlan, MachinePlacement } from "../distribution.ts";
-import { AUTHORITY_LIFE_MS, CERTIFICATE_LIFE_MS } from "../plan/certificates.ts";
+import type { NetworkPlan, BasePlacement } from "../distribution.ts";
+import { CA_LIFE_MS, CERTIFICATE_LIFE_MS } from "../plan/certificates.ts";
 import {
   API_NAME,
   API_SERVER_PORT,
@@ -26,7 +26,7 @@ export const KUBEADM_API = "kubeadm.k8s.io/v1beta4";
  */
 export function renderInitConfiguration(
   version: string,
-  placement: MachinePlacement,
+  placement: BasePlacement,
   token: string,
   patience = 1,
   certificateLifeMs = CERTIFICATE_LIFE_MS,
@@ -58,7 +58,7 @@ export function renderInitConfiguration(
 
 /** Configuration of `kubeadm join`. `discoveryPath` is a kubeconfig file from {@link renderDiscoveryKubeconfig}. */
 export function renderJoinConfiguration(
-  placement: MachinePlacement,
+  placement: BasePlacement,
   token: string,
   discoveryPath: string,
   server?: KubeadmServerCredentials,
@@ -82,7 +82,7 @@ export function renderJoinConfiguration(
 /** Configuration of `kubeadm init phase upload-certs`, which keeps the key of the certificates off the command line. */
 export function renderUploadCertsConfiguration(
   version: string,
-  placement: MachinePlacement,
+  placement: BasePlacement,
   certificateKey: string,
 ): string {
   return yamlDocuments(
@@ -103,7 +103,7 @@ export function renderUploadCertsConfiguration(
  */
 export function renderEtcdConfiguration(
   version: string,
-  placement: MachinePlacement,
+  placement: BasePlacement,
   cluster: string,
   patience = 1,
 ): string {
@@ -125,7 +125,7 @@ export function renderEtcdConfiguration(
 /** Renders the configuration of `kubeadm certs renew`. The new certificates are valid for `certificateLifeMs`. */
 export function renderRenewalConfiguration(
   version: string,
-  placement: MachinePlacement,
+  placement: BasePlacement,
   certificateLifeMs: number,
 ): string {
   return yamlDocuments(
@@ -167,14 +167,14 @@ export function timeouts(patience: number, more: Readonly<Record<string, number>
   );
 }
 
-function localApiEndpoint(placement: MachinePlacement): object {
+function localApiEndpoint(placement: BasePlacement): object {
   return { advertiseAddress: placement.meshAddress, bindPort: API_SERVER_PORT };
 }
 
 /** cAdvisor's default interval for reading container usage, in seconds. This is most of an idle kubelet's work. */
 const HOUSEKEEPING_S = 10;
 
-function nodeRegistration(placement: MachinePlacement, patience = 1): object {
+function nodeRegistration(placement: BasePlacement, patience = 1): object {
   return {
     name: placement.nodeName,
     criSocket: CRI_SOCKET,
@@ -206,7 +206,7 @@ function clusterConfiguration(
     controlPlaneEndpoint: `${API_NAME}:${BALANCER_PORT}`,
     imageRepository: IMAGE_REPOSITORY,
     encryptionAlgorithm: "ECDSA-P256",
-    caCertificateValidityPeriod: duration(AUTHORITY_LIFE_MS / 1000),
+    caCertificateValidityPeriod: duration(CA_LIFE_MS / 1000),
     featureGates: featureGates(version),
     networking: { podSubnet: plan.pods, serviceSubnet: plan.services, dnsDomain: CLUSTER_DOMAIN },
     apiServer: {

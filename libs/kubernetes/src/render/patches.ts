@@ -1,5 +1,5 @@
-import type { MachinePlacement } from "../distribution.ts";
-import type { MachineFacts } from "../machine.ts";
+import type { BasePlacement } from "../distribution.ts";
+import type { HostFacts } from "../host-facts.ts";
 import { IMMEDIATE_SHUTDOWN } from "./kubelet.ts";
 
 /**
@@ -7,8 +7,8 @@ import { IMMEDIATE_SHUTDOWN } from "./kubelet.ts";
  * cgroup v1 would pass its settings on to all others.
  */
 export function renderPatches(
-  placement: MachinePlacement,
-  facts: MachineFacts,
+  placement: BasePlacement,
+  facts: HostFacts,
   patience = 1,
   requestsMemory = true,
 ): Readonly<Record<string, string>> {

@@ -1,7 +1,7 @@
 import type { Moment, RecordedChange } from "@cluster-os/simulator";
 import type { Etcd } from "../../src/drivers/etcd/etcd.ts";
 import type { EtcdMember } from "../../src/plan/etcd.ts";
-import type { Machines } from "./machines.ts";
+import type { EtcdNodes } from "./etcd-nodes.ts";
 
 const CALL_MS = 5_000;
 
@@ -9,13 +9,13 @@ const CALL_MS = 5_000;
  * Applies an etcd membership change as a server would. It skips a change that is already applied, because an earlier response may
  * have been lost. Throws etcd's error if it is rejected. "announce" wipes the node's data and adds it as a learner.
  */
-export async function makeChange(
+export async function applyChange(
   { kind, rank }: RecordedChange,
   etcd: Etcd,
-  machines: Machines,
+  machines: EtcdNodes,
   signal: AbortSignal,
 ): Promise<void> {
-  const members = await etcd.agreedMembers(signal, CALL_MS);
+  const members = await etcd.linearizableMembers(signal, CALL_MS);
   const member = members.find((one) => rankOf(one) === rank);
   switch (kind) {
     case "announce":

@@ -12,13 +12,13 @@
 import { access, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runAlone } from "@cluster-os/lab/cable";
-import { recordHistory } from "@cluster-os/simulator";
+import { runIsolated } from "@cluster-os/lab/cable";
+import { recordAutopilotRun } from "@cluster-os/simulator";
 import { describeError } from "@cluster-os/std";
 import { readArguments } from "@cluster-os/std/drivers";
 import { findHyperkube } from "@cluster-os/tools/api-server";
 import { replay, type ReplayOptions } from "./replay.ts";
-import { Site } from "./site.ts";
+import { ReplayNetwork } from "./network.ts";
 import { Totals } from "./totals.ts";
 
 type SimulationRun = ReplayOptions["history"];
@@ -56,7 +56,7 @@ async function runInNamespaces(): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), `${PREFIX}-${process.pid}-`));
   try {
     const self = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-    return await runAlone([...self, "--folder", directory, "--hyperkube", found.path]);
+    return await runIsolated([...self, "--folder", directory, "--hyperkube", found.path]);
   } finally {
     await rm(directory, { recursive: true });
   }
@@ -65,7 +65,7 @@ async function runInNamespaces(): Promise<number> {
 async function replayAll(directory: string, program: string): Promise<number> {
   const waiting = await loadRuns();
   const size = Math.max(...waiting.map(({ moments }) => moments[0]?.machines.length ?? 0));
-  const sites = await Site.lay(Math.min(Number(values.jobs), waiting.length), size, directory);
+  const sites = await ReplayNetwork.create(Math.min(Number(values.jobs), waiting.length), size, directory);
   const totals = new Totals();
   await Promise.all(
     sites.map(async (site) => {
@@ -85,7 +85,7 @@ async function loadRuns(): Promise<SimulationRun[]> {
   const first = Number(values.from);
   const row = Array.from({ length: Number(values.seeds) }, (_, at) => first + at);
   const seeds = values.only?.split(",").map(Number) ?? row;
-  return seeds.map((seed) => recordHistory({ seed, durationS: Number(values.minutes) * 60 }));
+  return seeds.map((seed) => recordAutopilotRun({ seed, durationS: Number(values.minutes) * 60 }));
 }
 
 function reportError(error: unknown): undefined {

@@ -1,10 +1,10 @@
-import type { Moment, RecordedChange, RecordedHistory, RecordedMachine } from "@cluster-os/simulator";
+import type { Moment, RecordedChange, RecordedRun, RecordedMachine } from "@cluster-os/simulator";
 import { describeError } from "@cluster-os/std";
 import { delay, waitFor } from "@cluster-os/std/drivers";
-import { actsBetween, isRefused, isRunning, type Act } from "./acts.ts";
-import { compareMembers, makeChange } from "./change.ts";
-import { Machines } from "./machines.ts";
-import type { Site } from "./site.ts";
+import { actionsBetween, lacksQuorum, isRunning, type Action } from "./actions.ts";
+import { compareMembers, applyChange } from "./change.ts";
+import { EtcdNodes } from "./etcd-nodes.ts";
+import type { ReplayNetwork } from "./network.ts";
 
 const CALL_MS = 5_000;
 const WRITE_MS = 1_000;
@@ -12,8 +12,8 @@ const WRITE_MS = 1_000;
 const NO_QUORUM_PROBE_MS = 2_500;
 
 export interface ReplayOptions {
-  readonly history: Pick<RecordedHistory, "seed" | "moments">;
-  readonly site: Site;
+  readonly history: Pick<RecordedRun, "seed" | "moments">;
+  readonly site: ReplayNetwork;
   readonly hyperkube: string;
   /** Each state that the model predicts must be reached within this many milliseconds. */
   readonly limitMs: number;
@@ -30,18 +30,18 @@ export interface Replayed {
 
 /** Replays a simulation run against a real etcd. Throws with the seed and the moment if etcd differs from the model. */
 export async function replay(options: ReplayOptions): Promise<Replayed> {
-  await using machines = new Machines(options.site, options.hyperkube);
+  await using machines = new EtcdNodes(options.site, options.hyperkube);
   return await new Replay(options, machines).run();
 }
 
 class Replay {
   readonly #options: ReplayOptions;
-  readonly #machines: Machines;
+  readonly #machines: EtcdNodes;
   readonly #acknowledged = new Map<string, string>();
   readonly #delays: Record<string, number> = {};
   #refused = 0;
 
-  constructor(options: ReplayOptions, machines: Machines) {
+  constructor(options: ReplayOptions, machines: EtcdNodes) {
     this.#options = options;
     this.#machines = machines;
   }
@@ -66,7 +66,7 @@ class Replay {
   async #bootstrap({ machines, members }: Moment): Promise<void> {
     for (const [at, { group }] of machines.entries()) await this.#options.site.move(at + 1, group);
     const initialMembers = members.map(({ rank }) => rank);
-    this.#machines.found(initialMembers);
+    this.#machines.bootstrap(initialMembers);
     for (const rank of initialMembers) this.#machines.start(rank);
   }
 
@@ -74,7 +74,7 @@ class Replay {
     const leaving = after.changes.filter(({ kind }) => kind === "remove").map(({ rank }) => rank);
     const via = served(before).find((rank) => !leaving.includes(rank));
     for (const change of after.changes) await this.#change(change, via);
-    for (const action of actsBetween(before, after)) await this.#perform(action);
+    for (const action of actionsBetween(before, after)) await this.#perform(action);
   }
 
   /** Sends a change to a member that has a quorum and is not being removed. A permanent rejection contradicts the model. */
@@ -85,7 +85,7 @@ class Replay {
     const reasons = new Set<string>();
     await this.#until(`${what}, sent to node ${via},`, async () => {
       try {
-        await makeChange(change, etcd, this.#machines, AbortSignal.timeout(this.#options.limitMs));
+        await applyChange(change, etcd, this.#machines, AbortSignal.timeout(this.#options.limitMs));
       } catch (error) {
         reasons.add(`${change.kind}: ${reasonOf(error)}`);
         throw error;
@@ -95,7 +95,7 @@ class Replay {
     for (const reason of reasons) this.#delays[reason] = (this.#delays[reason] ?? 0) + 1;
   }
 
-  async #perform(action: Act): Promise<void> {
+  async #perform(action: Action): Promise<void> {
     switch (action.kind) {
       case "kill":
       case "stop":
@@ -118,7 +118,7 @@ class Replay {
     await Promise.all(
       moment.machines.map(async (machine, index) => {
         if (machine.isServed) await this.#expectQuorum(moment, index + 1, at);
-        else if (isRefused(machine)) await this.#expectNoQuorum(moment, index + 1, at);
+        else if (lacksQuorum(machine)) await this.#expectNoQuorum(moment, index + 1, at);
       }),
     );
     for (const { rank } of moment.members) {
@@ -138,7 +138,7 @@ class Replay {
     });
     const etcd = await client.etcd();
     const listed = await this.#until(`the member list from node ${rank}`, () =>
-      etcd.agreedMembers(AbortSignal.timeout(CALL_MS), CALL_MS),
+      etcd.linearizableMembers(AbortSignal.timeout(CALL_MS), CALL_MS),
     );
     compareMembers(listed, moment);
   }

@@ -1,4 +1,4 @@
-import { coverageOf } from "./acts.ts";
+import { coverageOf } from "./actions.ts";
 import type { Replayed, ReplayOptions } from "./replay.ts";
 
 /** The totals of many replayed simulation runs. */

@@ -5,19 +5,19 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { planCgroups } from "../cgroups.ts";
 import { LabError } from "../lab-error.ts";
 import type { LabNames } from "../names.ts";
-import { nspawnCommand, REAL_FOLDERS, SHARED_FOLDER } from "../nspawn.ts";
-import type { MachineState, NspawnMake, ProcessRef } from "../state.ts";
-import { makeCgroups, readCgroupFacts } from "./cgroup-files.ts";
+import { nspawnCommand, REAL_DIRECTORIES, SHARED_DIRECTORY } from "../nspawn.ts";
+import type { MachineState, NspawnSpec, ProcessRef } from "../state.ts";
+import { createCgroups, readCgroupInfo } from "./cgroup-files.ts";
 import { cloneImages } from "./container-images.ts";
 import { NAMESPACES } from "./ip.ts";
-import { isThere } from "./layers.ts";
-import { findLeader, isAlive, readIfThere, readProcess } from "./processes.ts";
-import type { LabStore, MachineFolders } from "./store.ts";
+import { pathExists } from "./layers.ts";
+import { findLeader, isAlive, readIfExists, readProcess } from "./processes.ts";
+import type { LabStore, MachinePaths } from "./store.ts";
 
 export interface BootOptions {
   readonly names: LabNames;
   readonly store: LabStore;
-  readonly make: NspawnMake;
+  readonly spec: NspawnSpec;
   readonly number: number;
 }
 
@@ -28,11 +28,11 @@ const LEADER_TIMEOUT_MS = 20_000;
  * Boots a machine whose network exists, and returns when its systemd has started. Resources are recorded before they are created,
  * so that cleanup finds them if this process dies.
  */
-export async function bootMachine({ names, store, make: spec, number }: BootOptions): Promise<MachineState> {
+export async function bootMachine({ names, store, spec, number }: BootOptions): Promise<MachineState> {
   const paths = store.machine(number);
   await requireLayers(spec);
   await createDirectories(paths, spec.images);
-  const info = await readCgroupFacts();
+  const info = await readCgroupInfo();
   const plans = planCgroups(
     info.hierarchies,
     names.machine(number),
@@ -45,7 +45,7 @@ export async function bootMachine({ names, store, make: spec, number }: BootOpti
     joined: plans.filter((plan) => plan.joined).map((plan) => plan.path),
   };
   await store.writeMachine(state);
-  await makeCgroups(plans);
+  await createCgroups(plans);
   const supervisor = await launch(names.machine(number), number, store, paths, spec);
   await store.writeMachine({ ...state, supervisor });
   const leader = await awaitLeader(supervisor, number, paths);
@@ -55,7 +55,7 @@ export async function bootMachine({ names, store, make: spec, number }: BootOpti
 }
 
 /** Checks that the layers still exist. Old layers are pruned unless mounted, and a powered-off machine mounts none. */
-async function requireLayers(spec: NspawnMake): Promise<void> {
+async function requireLayers(spec: NspawnSpec): Promise<void> {
   for (const layer of spec.layers) {
     if ((await stat(layer).catch(() => undefined)) !== undefined) continue;
     throw new LabError(`the file system that the lab's machines run on is gone: ${layer}`, {
@@ -64,14 +64,15 @@ async function requireLayers(spec: NspawnMake): Promise<void> {
   }
 }
 
-async function createDirectories(paths: MachineFolders, images: string | undefined): Promise<void> {
+async function createDirectories(paths: MachinePaths, images: string | undefined): Promise<void> {
   for (const path of [paths.upper, paths.work, paths.root]) await mkdir(path, { recursive: true });
   await mkdir(paths.real, { recursive: true, mode: 0o711 });
   const containerd = resolve(paths.real, "containerd");
   // If the images have left the cache, the node imports them when it boots.
-  if (images !== undefined && !(await isThere(containerd)) && (await isThere(images)))
+  if (images !== undefined && !(await pathExists(containerd)) && (await pathExists(images)))
     await cloneImages(images, containerd);
-  for (const { name, mode } of REAL_FOLDERS) await mkdir(join(paths.real, name), { recursive: true, mode });
+  for (const { name, mode } of REAL_DIRECTORIES)
+    await mkdir(join(paths.real, name), { recursive: true, mode });
 }
 
 /** Starts systemd-nspawn in its own session, with a mount namespace that is destroyed when it exits. */
@@ -79,15 +80,15 @@ async function launch(
   name: string,
   number: number,
   store: LabStore,
-  paths: MachineFolders,
-  spec: NspawnMake,
+  paths: MachinePaths,
+  spec: NspawnSpec,
 ): Promise<ProcessRef> {
   const { argv, env } = nspawnCommand({
     name,
     root: paths.root,
     binds: [
-      ...REAL_FOLDERS.map((real) => ({ host: join(paths.real, real.name), machine: real.machine })),
-      ...(spec.sharedFolder === undefined ? [] : [{ host: spec.sharedFolder, machine: SHARED_FOLDER }]),
+      ...REAL_DIRECTORIES.map((real) => ({ host: join(paths.real, real.name), machine: real.machine })),
+      ...(spec.sharedFolder === undefined ? [] : [{ host: spec.sharedFolder, machine: SHARED_DIRECTORY }]),
     ],
     cgroupMode: spec.cgroupMode,
   });
@@ -126,11 +127,7 @@ async function launch(
   return { pid: info.pid, startTicks: info.startTicks };
 }
 
-async function awaitLeader(
-  supervisor: ProcessRef,
-  number: number,
-  paths: MachineFolders,
-): Promise<ProcessRef> {
+async function awaitLeader(supervisor: ProcessRef, number: number, paths: MachinePaths): Promise<ProcessRef> {
   const found = await waitFor(
     async () => (await findLeader(supervisor.pid)) ?? ((await isAlive(supervisor)) ? undefined : "ended"),
     { what: `systemd of m${number}`, timeoutMs: LEADER_TIMEOUT_MS, everyMs: 20 },
@@ -139,7 +136,7 @@ async function awaitLeader(
   throw await earlyExitError(number, paths);
 }
 
-async function earlyExitError(number: number, { log }: MachineFolders): Promise<LabError> {
-  const lastLine = (await readIfThere(log))?.trim().split("\n").at(-1) ?? "";
+async function earlyExitError(number: number, { log }: MachinePaths): Promise<LabError> {
+  const lastLine = (await readIfExists(log))?.trim().split("\n").at(-1) ?? "";
   return new LabError(`machine m${number} exited before it booted: ${lastLine}`, { log });
 }

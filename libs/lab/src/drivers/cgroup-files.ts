@@ -2,27 +2,27 @@ import { mkdir, readdir, readFile, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { waitFor } from "@cluster-os/std/drivers";
 import { parseHierarchies, type CgroupHierarchy, type CgroupPlan } from "../cgroups.ts";
-import { listIfThere, numbersIn, readIfThere } from "./processes.ts";
+import { listIfExists, numbersIn, readIfExists } from "./processes.ts";
 
-export interface CgroupFacts {
+export interface CgroupInfo {
   readonly hierarchies: readonly CgroupHierarchy[];
   /** Controllers that the root of cgroup version 2 offers. */
   readonly unifiedControllers: readonly string[];
 }
 
-export async function readCgroupFacts(): Promise<CgroupFacts> {
+export async function readCgroupInfo(): Promise<CgroupInfo> {
   const hierarchies = parseHierarchies(
     await readFile("/proc/self/cgroup", "utf8"),
     await readFile("/proc/self/mountinfo", "utf8"),
   );
   const unified = hierarchies.find((one) => one.version === 2);
   const controllers =
-    unified === undefined ? undefined : await readIfThere(join(unified.mountPoint, "cgroup.controllers"));
+    unified === undefined ? undefined : await readIfExists(join(unified.mountPoint, "cgroup.controllers"));
   return { hierarchies, unifiedControllers: (controllers ?? "").split(/\s+/).filter(Boolean) };
 }
 
 /** Creates the cgroups and prepares them for processes to join. Existing cgroups are kept. */
-export async function makeCgroups(plans: readonly CgroupPlan[]): Promise<void> {
+export async function createCgroups(plans: readonly CgroupPlan[]): Promise<void> {
   for (const { path, parent, copyCpuset, enable } of plans) {
     await mkdir(path, { recursive: true });
     for (const directory of enable.length > 0 ? [parent, path] : []) {
@@ -40,7 +40,7 @@ export async function membersOf(cgroups: readonly string[]): Promise<number[]> {
   const pids = new Set<number>();
   for (const cgroup of cgroups) {
     for (const directory of await withDescendants(cgroup)) {
-      for (const pid of numbersIn((await readIfThere(join(directory, "cgroup.procs"))) ?? "")) pids.add(pid);
+      for (const pid of numbersIn((await readIfExists(join(directory, "cgroup.procs"))) ?? "")) pids.add(pid);
     }
   }
   return [...pids];
@@ -69,18 +69,18 @@ async function removeOnce(path: string): Promise<boolean> {
 }
 
 /** Finds the cgroups with a matching name directly below each hierarchy's root or the caller's cgroup. */
-export async function findCgroups(info: CgroupFacts, isOurs: (name: string) => boolean): Promise<string[]> {
+export async function findCgroups(info: CgroupInfo, isOurs: (name: string) => boolean): Promise<string[]> {
   const parents = new Set(info.hierarchies.flatMap(({ mountPoint, own }) => [mountPoint, own]));
   const found = await Promise.all(
     [...parents].map(async (parent) =>
-      (await listIfThere(parent)).filter(isOurs).map((name) => join(parent, name)),
+      (await listIfExists(parent)).filter(isOurs).map((name) => join(parent, name)),
     ),
   );
   return found.flat();
 }
 
 export async function exists(cgroup: string): Promise<boolean> {
-  return (await listIfThere(cgroup)).length > 0;
+  return (await listIfExists(cgroup)).length > 0;
 }
 
 /** Lists a directory and its descendants, parents first. Returns an empty list if it does not exist. */

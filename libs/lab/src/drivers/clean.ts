@@ -3,9 +3,9 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { planCleanup, type CleanupAction, type Leftovers } from "../cleanup.ts";
 import { LabError } from "../lab-error.ts";
 import type { LabNames } from "../names.ts";
-import { exists, findCgroups, membersOf, readCgroupFacts, removeCgroup } from "./cgroup-files.ts";
+import { exists, findCgroups, membersOf, readCgroupInfo, removeCgroup } from "./cgroup-files.ts";
 import { abortFuseMountsOf } from "./fuse.ts";
-import { listNamespaces, NAMESPACES, removeCable, removeNamespace } from "./ip.ts";
+import { listNamespaces, NAMESPACES, removeVeth, removeNamespace } from "./ip.ts";
 import {
   findLaunches,
   isAlive,
@@ -14,7 +14,7 @@ import {
   readProcess,
   signalProcess,
 } from "./processes.ts";
-import { removeFolder, type LabStore } from "./store.ts";
+import { removeDirectory, type LabStore } from "./store.ts";
 
 export interface CleanOptions {
   readonly names: LabNames;
@@ -23,7 +23,7 @@ export interface CleanOptions {
 
 /** Kills a machine's remaining processes, and removes its cgroups and network. Its disk is kept. */
 export async function cleanMachine({ names, store }: CleanOptions, number: number): Promise<void> {
-  await removeCable(names.fabric, number);
+  await removeVeth(names.fabric, number);
   await cleanUntilEmpty(() => observeMachine(names, store, number));
 }
 
@@ -61,7 +61,7 @@ async function observeMachine(names: LabNames, store: LabStore, number: number):
   return {
     processes: [
       ...alive.flat(),
-      ...(await findLaunches(store.machine(number).folder)),
+      ...(await findLaunches(store.machine(number).directory)),
       ...(await running(await membersOf(cgroups))),
       ...(await running(await membersOfNamespaces(paths(namespaces)))),
     ],
@@ -76,7 +76,7 @@ async function observeLab(names: LabNames, store: LabStore): Promise<Leftovers> 
   const machines = await Promise.all(numbers.map((number) => observeMachine(names, store, number)));
   // Also search by name, in case the records are missing.
   const strayCgroups = await findCgroups(
-    await readCgroupFacts(),
+    await readCgroupInfo(),
     (name) => names.numberOf(name) !== undefined,
   );
   const namespaces = (await listNamespaces()).filter(
@@ -85,14 +85,14 @@ async function observeLab(names: LabNames, store: LabStore): Promise<Leftovers> 
   return {
     processes: [
       ...machines.flatMap((machine) => machine.processes),
-      ...(await findLaunches(store.folder)),
+      ...(await findLaunches(store.directory)),
       ...(await running(await membersOf(strayCgroups))),
       // QEMU and the SSH clients, which may be unrecorded too.
       ...(await running(await membersOfNamespaces(paths(namespaces)))),
     ],
     cgroups: [...machines.flatMap((machine) => machine.cgroups), ...strayCgroups],
     namespaces,
-    folders: (await store.isThere()) ? [store.folder] : [],
+    folders: (await store.exists()) ? [store.directory] : [],
   };
 }
 
@@ -119,7 +119,7 @@ async function perform(action: CleanupAction): Promise<void> {
     case "remove-namespace":
       return removeNamespace(action.namespace);
     case "remove-folder":
-      return removeFolder(action.path);
+      return removeDirectory(action.path);
     default:
       action satisfies never;
   }

@@ -3,7 +3,7 @@ import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { execa } from "execa";
 import { LabError } from "../lab-error.ts";
-import { removeFolder } from "./store.ts";
+import { removeDirectory } from "./store.ts";
 
 /**
  * containerd never changes a blob or an unpacked layer, so these are hard links. Its databases, directly in each plugin's directory,
@@ -22,7 +22,7 @@ mv --no-target-directory "$2.draft" "$2"
 
 /** Creates the data directory `target` with the images in containerd's data directory `source`. Both paths are absolute. */
 export async function cloneImages(source: string, target: string): Promise<void> {
-  await removeFolder(`${target}.draft`);
+  await removeDirectory(`${target}.draft`);
   const { failed, stderr } = await execa("sh", ["-c", CLONE_SCRIPT, "clone", source, target], {
     reject: false,
   });

@@ -2,9 +2,9 @@ import { mkdtemp, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { ExecOptions, ExecResult } from "./enter.ts";
 import { readJournalOf } from "./journal.ts";
-import { isThere } from "./layers.ts";
+import { pathExists } from "./layers.ts";
 import { acquireLock } from "./lock.ts";
-import { removeFolder, type MachineFolders } from "./store.ts";
+import { removeDirectory, type MachinePaths } from "./store.ts";
 import { runTool, type Tools } from "./tools.ts";
 import { rename } from "node:fs/promises";
 
@@ -16,20 +16,20 @@ const JOURNAL = "/var/log/journal";
  */
 export async function readJournalOfDisk(
   tools: Tools,
-  paths: MachineFolders,
+  paths: MachinePaths,
   args: readonly string[],
   options: ExecOptions,
 ): Promise<ExecResult> {
   return readJournalOf(await extractJournal(tools, paths), args, options);
 }
 
-async function extractJournal(tools: Tools, { folder, image }: MachineFolders): Promise<string> {
+async function extractJournal(tools: Tools, { directory: folder, image }: MachinePaths): Promise<string> {
   await using _lock = await acquireLock(`journal ${folder}`, {
     what: "the journal of the machine's disk",
     timeoutMs: 120_000,
   });
   const extracted = join(folder, "journal");
-  if (!(await isThere(image))) return extracted;
+  if (!(await pathExists(image))) return extracted;
   if ((await modifiedMs(extracted)) > (await modifiedMs(image))) return extracted;
   const draft = await mkdtemp(join(folder, "journal-draft."));
   try {
@@ -38,10 +38,10 @@ async function extractJournal(tools: Tools, { folder, image }: MachineFolders): 
     // Replay the ext4 journal. e2fsck's exit codes below 4 mean that the file system is clean or was repaired.
     await runTool(tools, ["sh", "-c", 'e2fsck -E journal_only -p "$1" || [ $? -lt 4 ]', "sh", disk]);
     await runTool(tools, ["debugfs", "-R", `rdump ${JOURNAL} ${draft}`, disk]);
-    await removeFolder(extracted);
+    await removeDirectory(extracted);
     await rename(join(draft, "journal"), extracted);
   } finally {
-    await removeFolder(draft);
+    await removeDirectory(draft);
   }
   return extracted;
 }

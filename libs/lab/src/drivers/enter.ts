@@ -37,7 +37,7 @@ export function requireSuccess(where: string, argv: readonly string[], result: E
   );
 }
 
-export interface Entrance {
+export interface ExecTarget {
   readonly machine: string;
   readonly leader: ProcessRef;
   /** The script that joins cgroups, and the file that lists them. */
@@ -47,7 +47,7 @@ export interface Entrance {
 
 /** Runs a command in a machine's namespaces and cgroups, so that the machine's limits apply to it. */
 export async function runInMachine(
-  { leader, machine, enter, joined }: Entrance,
+  { leader, machine, enter, joined }: ExecTarget,
   argv: readonly string[],
   options: ExecOptions,
 ): Promise<ExecResult> {

@@ -1,6 +1,6 @@
 import { execa } from "execa";
 import { machineConnections } from "../fuse.ts";
-import { listIfThere, readIfThere } from "./processes.ts";
+import { listIfExists, readIfExists } from "./processes.ts";
 
 /** Mounts the control file system. It runs in a private mount namespace, so the mount disappears when it exits. */
 const ABORT_SCRIPT = `cd /sys/fs/fuse
@@ -14,7 +14,7 @@ for connection in "$@"; do echo 1 >"connections/$connection/abort"; done
  */
 export async function abortFuseMountsOf(pids: readonly number[]): Promise<void> {
   const tables = (await Promise.all(pids.map(mountTablesOf))).flat();
-  const connections = machineConnections(tables, (await readIfThere("/proc/self/mountinfo")) ?? "");
+  const connections = machineConnections(tables, (await readIfExists("/proc/self/mountinfo")) ?? "");
   if (connections.length === 0) return;
   // A connection may have closed meanwhile. If the processes still do not exit, the caller reports them.
   await execa("unshare", ["--mount", "sh", "-c", ABORT_SCRIPT, "abort", ...connections], { reject: false });
@@ -22,7 +22,7 @@ export async function abortFuseMountsOf(pids: readonly number[]): Promise<void> 
 
 /** Reads the mount table of every thread, because a thread that has exited has none. */
 async function mountTablesOf(pid: number): Promise<string[]> {
-  const threads = await listIfThere(`/proc/${pid}/task`);
-  const tables = await Promise.all(threads.map((id) => readIfThere(`/proc/${pid}/task/${id}/mountinfo`)));
+  const threads = await listIfExists(`/proc/${pid}/task`);
+  const tables = await Promise.all(threads.map((id) => readIfExists(`/proc/${pid}/task/${id}/mountinfo`)));
   return tables.filter((table) => table !== undefined);
 }

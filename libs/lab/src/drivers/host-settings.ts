@@ -4,10 +4,10 @@ import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { z } from "zod";
 import { HOST_SETTINGS, planRaise, planRestore, type SettingValues } from "../host-settings.ts";
 import { acquireLock } from "./lock.ts";
-import { readIfThere } from "./processes.ts";
+import { readIfExists } from "./processes.ts";
 import { readBootId } from "./store.ts";
 
-export interface SettingsPlaces {
+export interface SettingsPaths {
   /** The sysctl directory. Default: /proc/sys. */
   readonly kernel?: string;
   /** The file that stores the values from before the first lab. It is ignored after the host reboots. */
@@ -17,7 +17,7 @@ export interface SettingsPlaces {
 const Saved = z.object({ bootId: z.string(), values: z.record(z.string(), z.string()) });
 
 /** Saves the sysctls that machines share with the host, then raises those that are too low. */
-export async function raiseHostSettings(paths: SettingsPlaces = {}): Promise<void> {
+export async function raiseHostSettings(paths: SettingsPaths = {}): Promise<void> {
   const { kernel, record } = withDefaults(paths);
   await using _lock = await lock(record);
   const current = await readSettings(kernel);
@@ -32,7 +32,7 @@ export async function raiseHostSettings(paths: SettingsPlaces = {}): Promise<voi
 /** Restores the saved sysctls, unless a lab is still up. */
 export async function restoreHostSettings(
   isLabLeft: () => Promise<boolean>,
-  paths: SettingsPlaces = {},
+  paths: SettingsPaths = {},
 ): Promise<void> {
   const { kernel, record } = withDefaults(paths);
   await using _lock = await lock(record);
@@ -45,7 +45,7 @@ export async function restoreHostSettings(
 function withDefaults({
   kernel = "/proc/sys",
   record = "/run/cluster-os-lab.json",
-}: SettingsPlaces): Required<SettingsPlaces> {
+}: SettingsPaths): Required<SettingsPaths> {
   return { kernel, record };
 }
 
@@ -54,7 +54,7 @@ function lock(record: string): Promise<AsyncDisposable> {
 }
 
 async function readSaved(record: string): Promise<SettingValues | undefined> {
-  const text = await readIfThere(record);
+  const text = await readIfExists(record);
   if (text === undefined) return undefined;
   const { bootId, values } = Saved.parse(JSON.parse(text));
   // After a reboot, the settings have already been reset.
@@ -66,7 +66,7 @@ async function readSaved(record: string): Promise<SettingValues | undefined> {
 async function readSettings(kernel: string): Promise<SettingValues> {
   const values: Record<string, string> = {};
   for (const { name } of HOST_SETTINGS) {
-    const value = await readIfThere(join(kernel, name));
+    const value = await readIfExists(join(kernel, name));
     if (value !== undefined) values[name] = value.trim();
   }
   return values;

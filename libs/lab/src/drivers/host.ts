@@ -3,16 +3,16 @@ import { access, readFile, stat, statfs } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import { execa } from "execa";
 import { chooseCgroupMode } from "../cgroups.ts";
-import type { HostFacts } from "../preflight.ts";
-import type { CgroupFacts } from "./cgroup-files.ts";
-import { readIfThere } from "./processes.ts";
+import type { HostInfo } from "../preflight.ts";
+import type { CgroupInfo } from "./cgroup-files.ts";
+import { readIfExists } from "./processes.ts";
 
 /** Probes the host for the preflight checks. The probes' namespaces and links disappear when their processes exit. */
-export async function readHostFacts(
+export async function probeHost(
   stateDirectory: string,
-  cgroups: CgroupFacts,
+  cgroups: CgroupInfo,
   programs: readonly string[],
-): Promise<HostFacts> {
+): Promise<HostInfo> {
   const isRoot = process.geteuid?.() === 0;
   const [missing, filesystems, hasTun, canUnshare, canAddVeth, canAddBridge, ipv6, nullStat] =
     await Promise.all([
@@ -36,7 +36,7 @@ export async function readHostFacts(
         "cosprobe1",
       ]),
       succeeds("unshare", ["--net", "ip", "link", "add", "cosprobe0", "type", "bridge"]),
-      readIfThere("/proc/sys/net/ipv6/conf/default/disable_ipv6"),
+      readIfExists("/proc/sys/net/ipv6/conf/default/disable_ipv6"),
       stat("/dev/null"),
     ]);
   return {

@@ -5,9 +5,9 @@ import { execa } from "execa";
 import { LabError } from "../lab-error.ts";
 import { IMAGE_FILES, ROOT_LABEL } from "../qemu.ts";
 import { IMAGE_SCRIPT } from "../scripts.ts";
-import { isThere, writeScript } from "./layers.ts";
+import { pathExists, writeScript } from "./layers.ts";
 import { acquireLock } from "./lock.ts";
-import { removeFolder } from "./store.ts";
+import { removeDirectory } from "./store.ts";
 
 export interface ImageOptions {
   /** The Debian tree whose mkfs creates the disk. */
@@ -16,7 +16,7 @@ export interface ImageOptions {
   readonly layers: readonly string[];
   readonly cacheFolder: string;
   /** Called before a disk image is built, but not on a cache hit. */
-  readonly onMake?: (() => void) | undefined;
+  readonly onBuild?: (() => void) | undefined;
 }
 
 /** The number of most recently used images to keep. Each takes about 1 GB, and powered-off machines still need theirs. */
@@ -34,8 +34,8 @@ export async function prepareImage(options: ImageOptions): Promise<string> {
     what: "the machines' disk image",
     timeoutMs: 300_000,
   });
-  if (!(await isThere(image))) {
-    options.onMake?.();
+  if (!(await pathExists(image))) {
+    options.onBuild?.();
     await buildImage(options, image);
   }
   await touch(image);
@@ -52,7 +52,7 @@ export async function touch(image: string): Promise<void> {
 async function buildImage({ tools, layers, cacheFolder }: ImageOptions, image: string): Promise<void> {
   for (const name of await readdir(cacheFolder)) {
     // This process holds the lock, so any draft is left over from a killed build.
-    if (name.startsWith("draft.")) await removeFolder(join(cacheFolder, name));
+    if (name.startsWith("draft.")) await removeDirectory(join(cacheFolder, name));
   }
   const draft = await mkdtemp(join(cacheFolder, "draft."));
   try {
@@ -70,7 +70,7 @@ async function buildImage({ tools, layers, cacheFolder }: ImageOptions, image: s
     if (exitCode !== 0) throw new LabError(`could not create the machines' disk: ${all?.trim() ?? ""}`);
     await rename(join(draft, "out"), image);
   } finally {
-    await removeFolder(draft);
+    await removeDirectory(draft);
   }
 }
 
@@ -83,5 +83,5 @@ async function prune(cacheFolder: string, used: string): Promise<void> {
     })),
   );
   const old = dated.sort((left, right) => right.mtimeMs - left.mtimeMs).slice(KEPT_IMAGES);
-  for (const { path } of old) if (path !== used) await removeFolder(path);
+  for (const { path } of old) if (path !== used) await removeDirectory(path);
 }

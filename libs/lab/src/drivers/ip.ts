@@ -83,7 +83,7 @@ async function changeOne(fabric: string, action: FabricAction): Promise<void> {
       return;
     }
     case "remove-cable":
-      await removeCable(fabric, action.machine);
+      await removeVeth(fabric, action.machine);
       return;
     case "attach":
       await ip(["-n", fabric, "link", "set", portName(action.machine), "master", action.bridge]);
@@ -106,7 +106,7 @@ async function changeOne(fabric: string, action: FabricAction): Promise<void> {
  * Connects a VM to the fabric: bridges the veth in the machine's namespace to the tap device that QEMU opens. None of these
  * interfaces gets an IP address, so that only the guest appears on the network.
  */
-export async function layTap(namespace: string): Promise<void> {
+export async function createTap(namespace: string): Promise<void> {
   const links = Links.parse(JSON.parse(await ip(["-n", namespace, "-d", "-j", "link", "show"])));
   if (links.some(({ ifname }) => ifname === TAP)) return;
   const change = (...args: readonly string[]): Promise<string> => ip(["-n", namespace, "link", ...args]);
@@ -121,7 +121,7 @@ export async function layTap(namespace: string): Promise<void> {
 }
 
 /** Removes a machine's veth pair immediately. After a namespace is deleted, the kernel does so only asynchronously. */
-export async function removeCable(fabric: string, machine: number): Promise<void> {
+export async function removeVeth(fabric: string, machine: number): Promise<void> {
   await execa("ip", ["-n", fabric, "link", "del", portName(machine)], { reject: false });
 }
 
@@ -143,13 +143,13 @@ export async function listNamespaces(): Promise<string[]> {
 }
 
 /** Reports whether /run/netns is mounted. ip(8) mounts it when the first namespace is added. */
-export async function isNamespaceFolderMounted(): Promise<boolean> {
+export async function isNamespaceDirectoryMounted(): Promise<boolean> {
   const mounts = await readFile("/proc/self/mountinfo", "utf8");
   return mounts.split("\n").some((line) => line.split(" ")[4] === NAMESPACES);
 }
 
 /** Unmounts and removes /run/netns if no namespace is left. */
-export async function unmountNamespaceFolder(): Promise<void> {
+export async function unmountNamespaceDirectory(): Promise<void> {
   if ((await listNamespaces()).length > 0) return;
   await execa("umount", [NAMESPACES], { reject: false });
   await rmdir(NAMESPACES).catch(() => undefined);

@@ -7,14 +7,14 @@ import { routerCommands, type LanSite } from "../lan.ts";
 import { hardwareAddress } from "../names.ts";
 import { startDaemon } from "./daemon.ts";
 import { ip, NAMESPACES } from "./ip.ts";
-import { isThere } from "./layers.ts";
-import { readIfThere } from "./processes.ts";
+import { pathExists } from "./layers.ts";
+import { readIfExists } from "./processes.ts";
 
 /** What each of the router's programs prints once it listens. */
 const LISTENING = /started, version|^Serving HTTP/m;
 
 /** Adds the router and the laptop to a fabric that exists, and starts the router. Neither has an uplink. */
-export async function layLan(site: LanSite): Promise<void> {
+export async function createLan(site: LanSite): Promise<void> {
   const { names, folder } = site;
   await addHost(names.fabric, "router", names.router, [site.router, site.secondNameServer]);
   await addHost(names.fabric, "laptop", names.laptop, [site.laptop]);
@@ -25,7 +25,7 @@ export async function layLan(site: LanSite): Promise<void> {
   await writeFile(join(folder, "router/www/index.html"), `<h1>${site.outsideName}</h1>\n`);
   await mkdir(join(folder, "laptop/home"), { recursive: true });
   // The laptop must not use the host's resolver service, if there is one.
-  const sources = (await readIfThere("/etc/nsswitch.conf")) ?? "";
+  const sources = (await readIfExists("/etc/nsswitch.conf")) ?? "";
   await writeFile(join(folder, "laptop/nsswitch.conf"), sources.replace(/^hosts:.*$/m, "hosts: files dns"));
   await startRouter(site, site.router);
 }
@@ -45,7 +45,7 @@ export async function copyToWebRoot(site: LanSite, path: string, source: string)
 }
 
 export function isInWebRoot(site: LanSite, path: string): Promise<boolean> {
-  return isThere(join(site.folder, "router/www", path));
+  return pathExists(join(site.folder, "router/www", path));
 }
 
 async function startProgram(site: LanSite, name: string, argv: readonly string[]): Promise<void> {

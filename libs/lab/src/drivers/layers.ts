@@ -8,8 +8,8 @@ import { LabError } from "../lab-error.ts";
 import { FINISH_SCRIPT, INSTALL_SCRIPT } from "../scripts.ts";
 import { cloneImages } from "./container-images.ts";
 import { acquireLock } from "./lock.ts";
-import { allPids, readIfThere } from "./processes.ts";
-import { removeFolder } from "./store.ts";
+import { allPids, readIfExists } from "./processes.ts";
+import { removeDirectory } from "./store.ts";
 
 export interface RootOptions {
   /** The Debian tree that all machines share. Its directory is named after the hash of its recipe. */
@@ -62,7 +62,7 @@ export async function prepareRoot(options: RootOptions): Promise<Root> {
     write: (layer: string) => Promise<void>,
   ): Promise<string> => {
     const layer = join(cacheFolder, name);
-    if (!(await isThere(layer))) {
+    if (!(await pathExists(layer))) {
       options.onInstall?.(what);
       await write(layer);
     }
@@ -102,7 +102,7 @@ export async function prepareRoot(options: RootOptions): Promise<Root> {
 
 async function addsImages(top: string, layers: readonly string[]): Promise<boolean> {
   const hasAny = async (paths: readonly string[]): Promise<boolean> =>
-    (await Promise.all(paths.map(isThere))).includes(true);
+    (await Promise.all(paths.map(pathExists))).includes(true);
   return (
     (await hasAny(IMAGE_DIRECTORIES.map((path) => join(top, path)))) &&
     hasAny(layers.map((layer) => join(layer, IMPORTER)))
@@ -180,7 +180,7 @@ async function writeLayer(
     if (exitCode !== 0) throw new LabError(`could not install ${name}: ${lastLine(all)}`, { log });
     await rename(join(draft, "upper"), layer);
   } finally {
-    await removeFolder(draft);
+    await removeDirectory(draft);
   }
 }
 
@@ -198,9 +198,9 @@ async function prune(cacheFolder: string, used: readonly string[]): Promise<void
     .slice(KEPT_LAYERS)
     .filter(({ path }) => !used.includes(path));
   if (old.length === 0) return;
-  const mounts = await Promise.all((await allPids()).map((pid) => readIfThere(`/proc/${pid}/mountinfo`)));
+  const mounts = await Promise.all((await allPids()).map((pid) => readIfExists(`/proc/${pid}/mountinfo`)));
   for (const { path } of old) {
-    if (!mounts.some((table) => table?.includes(path))) await removeFolder(path);
+    if (!mounts.some((table) => table?.includes(path))) await removeDirectory(path);
   }
 }
 
@@ -216,7 +216,7 @@ export async function writeScript(path: string, content: string, mode = 0o700): 
 }
 
 async function requireBaseTree(baseTree: string): Promise<void> {
-  if (await isThere(join(baseTree, "etc/machine-id"))) return;
+  if (await pathExists(join(baseTree, "etc/machine-id"))) return;
   throw new LabError(`there is no Debian tree for lab machines at ${baseTree}`, {
     hint: "make it: tools/root-tree/build.sh",
   });
@@ -231,7 +231,7 @@ function requirePlainPath(path: string): void {
   }
 }
 
-export async function isThere(path: string): Promise<boolean> {
+export async function pathExists(path: string): Promise<boolean> {
   return stat(path).then(
     () => true,
     () => false,

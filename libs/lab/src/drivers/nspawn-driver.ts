@@ -2,7 +2,7 @@ import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { LabError } from "../lab-error.ts";
-import type { MachineDriver, Place } from "../machine-driver.ts";
+import type { MachineDriver, MachineResource } from "../machine-driver.ts";
 import type { LabNames } from "../names.ts";
 import type { LabState, ProcessRef } from "../state.ts";
 import { bootMachine } from "./boot.ts";
@@ -24,10 +24,10 @@ export class NspawnDriver implements MachineDriver {
 
   async boot(number: number, { make }: LabState): Promise<void> {
     if (make.driver !== "nspawn") throw new LabError(`a lab of ${make.driver} machines has none of nspawn's`);
-    await bootMachine({ names: this.#names, store: this.#store, make, number });
+    await bootMachine({ names: this.#names, store: this.#store, spec: make, number });
   }
 
-  async life(number: number): Promise<ProcessRef | undefined> {
+  async leader(number: number): Promise<ProcessRef | undefined> {
     const state = await this.#store.readMachine(number);
     if (state?.leader !== undefined && (await isAlive(state.leader))) return state.leader;
     // A machine that rebooted itself has a new PID 1 under the same supervisor.
@@ -61,7 +61,7 @@ export class NspawnDriver implements MachineDriver {
     return readJournalOf(join(this.#store.machine(number).upper, "var/log/journal"), args, options);
   }
 
-  async place(number: number, inMachine: string, content: string, mode: number): Promise<void> {
+  async writeFile(number: number, inMachine: string, content: string, mode: number): Promise<void> {
     const path = join(this.#store.machine(number).upper, inMachine);
     await mkdir(dirname(path), { recursive: true });
     await writeFileAtomic(path, content, { mode });
@@ -75,9 +75,9 @@ export class NspawnDriver implements MachineDriver {
     return `/proc/${(await this.#requireLeader(number)).pid}/root${inMachine}`;
   }
 
-  async places(number: number): Promise<readonly Place[]> {
+  async resources(number: number): Promise<readonly MachineResource[]> {
     const { log, upper } = this.#store.machine(number);
-    const leader = await this.life(number);
+    const leader = await this.leader(number);
     return [
       { name: "process 1", value: leader === undefined ? "none: it is off" : String(leader.pid) },
       { name: "namespace", value: this.#names.machine(number) },
@@ -87,7 +87,7 @@ export class NspawnDriver implements MachineDriver {
   }
 
   async #requireLeader(number: number): Promise<ProcessRef> {
-    const leader = await this.life(number);
+    const leader = await this.leader(number);
     if (leader === undefined)
       throw new LabError(`m${number} is not running`, { hint: `start it: cluster-os start m${number}` });
     return leader;

@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import { waitFor } from "@cluster-os/std/drivers";
 import type { ProcessRef } from "../state.ts";
 
-export interface ProcessFacts extends ProcessRef {
+export interface ProcessInfo extends ProcessRef {
   readonly name: string;
   readonly parent: number;
   /** The process has exited, but its parent has not reaped it yet. */
@@ -13,8 +13,8 @@ export interface ProcessFacts extends ProcessRef {
 }
 
 /** Reads a process's status from /proc. Returns undefined if there is no such process. */
-export async function readProcess(pid: number): Promise<ProcessFacts | undefined> {
-  const stat = await readIfThere(`/proc/${pid}/stat`);
+export async function readProcess(pid: number): Promise<ProcessInfo | undefined> {
+  const stat = await readIfExists(`/proc/${pid}/stat`);
   // proc_pid_stat(5): the name is in parentheses and may contain any character, parentheses too.
   const [, name, rest] = /^\d+ \((.*)\) (.*)$/s.exec(stat ?? "") ?? [];
   if (name === undefined || rest === undefined) return undefined;
@@ -67,9 +67,9 @@ export async function killWithChildren(pid: number): Promise<void> {
 }
 
 export async function childrenOf(pid: number): Promise<number[]> {
-  const threads = await listIfThere(`/proc/${pid}/task`);
+  const threads = await listIfExists(`/proc/${pid}/task`);
   const lists = await Promise.all(
-    threads.map((thread) => readIfThere(`/proc/${pid}/task/${thread}/children`)),
+    threads.map((thread) => readIfExists(`/proc/${pid}/task/${thread}/children`)),
   );
   return lists.flatMap((list) => numbersIn(list ?? ""));
 }
@@ -87,7 +87,7 @@ export async function findLeader(supervisor: number): Promise<ProcessRef | undef
   const nspawn = await findNspawn(supervisor);
   for (const pid of nspawn === undefined ? [] : await childrenOf(nspawn)) {
     const info = await readProcess(pid);
-    const isPid1 = /^NSpid:.*\t1$/m.test((await readIfThere(`/proc/${pid}/status`)) ?? "");
+    const isPid1 = /^NSpid:.*\t1$/m.test((await readIfExists(`/proc/${pid}/status`)) ?? "");
     if (info?.name === "systemd" && isPid1) return { pid, startTicks: info.startTicks };
   }
   return undefined;
@@ -102,7 +102,7 @@ const LAUNCH_STEPS = new Set(["nsenter", "unshare", "sh", "dash", "bash", "syste
 export async function findLaunches(directory: string): Promise<number[]> {
   const found = await Promise.all(
     (await allPids()).map(async (pid) => {
-      const argv = ((await readIfThere(`/proc/${pid}/cmdline`)) ?? "").split("\0");
+      const argv = ((await readIfExists(`/proc/${pid}/cmdline`)) ?? "").split("\0");
       const isStep = LAUNCH_STEPS.has(basename(argv[0] ?? ""));
       return isStep && argv.some((word) => word.startsWith(`--directory=${directory}/`)) ? [pid] : [];
     }),
@@ -142,7 +142,7 @@ async function inodeOf(path: string): Promise<number | undefined> {
 }
 
 /** Reads a file, typically below /proc or /sys. Returns undefined if the file, or its process or cgroup, no longer exists. */
-export async function readIfThere(path: string): Promise<string | undefined> {
+export async function readIfExists(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, "utf8");
   } catch (error) {
@@ -151,7 +151,7 @@ export async function readIfThere(path: string): Promise<string | undefined> {
   }
 }
 
-export async function listIfThere(path: string): Promise<string[]> {
+export async function listIfExists(path: string): Promise<string[]> {
   try {
     return await readdir(path);
   } catch (error) {

@@ -1,14 +1,14 @@
 import { basename, join } from "node:path";
 import { LabError } from "../lab-error.ts";
-import type { MachineDriver, Place } from "../machine-driver.ts";
+import type { MachineDriver, MachineResource } from "../machine-driver.ts";
 import type { LabNames } from "../names.ts";
 import { quoteForShell, findPanic, vncPort } from "../qemu.ts";
-import type { LabState, ProcessRef, QemuMake } from "../state.ts";
+import type { LabState, ProcessRef, QemuSpec } from "../state.ts";
 import { readJournalOfDisk } from "./disk-journal.ts";
 import type { ExecOptions, ExecResult } from "./enter.ts";
 import { addSeedFile, emulateMachine } from "./qemu-boot.ts";
-import { isAlive, readIfThere } from "./processes.ts";
-import { forwardSocket, runBySsh, sshArguments, type Reach } from "./ssh.ts";
+import { isAlive, readIfExists } from "./processes.ts";
+import { forwardSocket, runBySsh, sshArguments, type SshTarget } from "./ssh.ts";
 import type { LabStore } from "./store.ts";
 import type { Tools } from "./tools.ts";
 
@@ -17,9 +17,9 @@ export class QemuDriver implements MachineDriver {
   readonly slowness: number;
   readonly #names: LabNames;
   readonly #store: LabStore;
-  readonly #spec: QemuMake;
+  readonly #spec: QemuSpec;
 
-  constructor(names: LabNames, store: LabStore, spec: QemuMake) {
+  constructor(names: LabNames, store: LabStore, spec: QemuSpec) {
     this.#names = names;
     this.#store = store;
     this.#spec = spec;
@@ -27,16 +27,16 @@ export class QemuDriver implements MachineDriver {
   }
 
   async boot(number: number, _lab: LabState): Promise<void> {
-    await emulateMachine({ names: this.#names, store: this.#store, make: this.#spec, number });
+    await emulateMachine({ names: this.#names, store: this.#store, spec: this.#spec, number });
   }
 
-  async life(number: number): Promise<ProcessRef | undefined> {
+  async leader(number: number): Promise<ProcessRef | undefined> {
     const leader = (await this.#store.readMachine(number))?.leader;
     return (await isAlive(leader)) ? leader : undefined;
   }
 
   async fault(number: number): Promise<string | undefined> {
-    return findPanic((await readIfThere(this.#store.machine(number).log)) ?? "");
+    return findPanic((await readIfExists(this.#store.machine(number).log)) ?? "");
   }
 
   exec(number: number, argv: readonly string[], options: ExecOptions): Promise<ExecResult> {
@@ -52,12 +52,12 @@ export class QemuDriver implements MachineDriver {
     return readJournalOfDisk(this.#tools(), this.#store.machine(number), args, options);
   }
 
-  place(number: number, inMachine: string, content: string, mode: number): Promise<void> {
+  writeFile(number: number, inMachine: string, content: string, mode: number): Promise<void> {
     return addSeedFile(this.#store.machine(number), { path: inMachine, content, mode });
   }
 
   socket(number: number, inMachine: string): Promise<string> {
-    const local = join(this.#store.machine(number).folder, basename(inMachine));
+    const local = join(this.#store.machine(number).directory, basename(inMachine));
     return forwardSocket(this.#sshTarget(number), local, inMachine);
   }
 
@@ -68,9 +68,9 @@ export class QemuDriver implements MachineDriver {
     );
   }
 
-  async places(number: number): Promise<readonly Place[]> {
+  async resources(number: number): Promise<readonly MachineResource[]> {
     const { log, image, pidFile } = this.#store.machine(number);
-    const qemu = await this.life(number);
+    const qemu = await this.leader(number);
     const enter = `ip netns exec ${this.#names.machine(number)}`;
     const ssh = quoteForDisplay(["ssh", ...sshArguments({ number, key: this.#store.sshKey })]);
     return [
@@ -89,7 +89,7 @@ export class QemuDriver implements MachineDriver {
     return { tree: this.#spec.tools, script: this.#store.script("tools") };
   }
 
-  #sshTarget(number: number): Reach {
+  #sshTarget(number: number): SshTarget {
     return {
       number,
       name: this.#names.machine(number),

@@ -15,7 +15,7 @@ import type { LabStore } from "./store.ts";
 import { runTool, toolCommand, type Tools } from "./tools.ts";
 
 /** The SSH connection details of a VM. */
-export interface Reach {
+export interface SshTarget {
   readonly number: number;
   /** The machine's name on the host, which is also the name of its network namespace. */
   readonly name: string;
@@ -31,7 +31,7 @@ const CONNECT_TIMEOUT_MS = 120_000;
 const CLIENT_FAILED = 255;
 
 /** Returns the ssh arguments for connecting to a machine. `info` also shows them, for manual use. */
-export function sshArguments({ number, key }: Pick<Reach, "number" | "key">): readonly string[] {
+export function sshArguments({ number, key }: Pick<SshTarget, "number" | "key">): readonly string[] {
   return [
     ...["-i", key, "-p", String(sshPort(number))],
     // The connection is private to the machine's namespace, and the machine generates its host keys at its first boot.
@@ -43,7 +43,7 @@ export function sshArguments({ number, key }: Pick<Reach, "number" | "key">): re
 }
 
 /** Generates the SSH key for a lab's machines. It is deleted with the lab. */
-export async function makeSshKey(store: LabStore, tree: string): Promise<void> {
+export async function generateSshKey(store: LabStore, tree: string): Promise<void> {
   const tools = { tree, script: store.script("tools") };
   await rm(store.sshKey, { force: true });
   await runTool(tools, ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab", "-f", store.sshKey]);
@@ -51,7 +51,7 @@ export async function makeSshKey(store: LabStore, tree: string): Promise<void> {
 
 /** Runs exactly this command in the machine, with a fresh login's environment. */
 export async function runBySsh(
-  target: Reach,
+  target: SshTarget,
   argv: readonly string[],
   options: ExecOptions,
 ): Promise<ExecResult> {
@@ -83,7 +83,7 @@ export async function runBySsh(
 }
 
 /** Forwards the host socket `local` to a socket in the machine, and returns `local`. */
-export async function forwardSocket(target: Reach, local: string, inMachine: string): Promise<string> {
+export async function forwardSocket(target: SshTarget, local: string, inMachine: string): Promise<string> {
   await openConnection(target);
   await using _lock = await lock(target);
   if (await isListening(local)) return local;
@@ -93,7 +93,7 @@ export async function forwardSocket(target: Reach, local: string, inMachine: str
 }
 
 /** Opens the master connection unless it exists. It closes when the machine or the lab goes down. */
-async function openConnection(target: Reach): Promise<void> {
+async function openConnection(target: SshTarget): Promise<void> {
   if (await isListening(target.control)) return;
   await using _lock = await lock(target);
   if (await isListening(target.control)) return;
@@ -122,17 +122,17 @@ function hasExited({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode !== null || signalCode !== null;
 }
 
-function inNamespace({ name, tools }: Reach, argv: readonly string[]): readonly string[] {
+function inNamespace({ name, tools }: SshTarget, argv: readonly string[]): readonly string[] {
   return ["nsenter", `--net=${NAMESPACES}/${name}`, ...toolCommand(tools, argv)];
 }
 
-async function runClient(target: Reach, options: readonly string[]): Promise<void> {
+async function runClient(target: SshTarget, options: readonly string[]): Promise<void> {
   const [program = "", ...args] = inNamespace(target, ["ssh", ...options, ...sshArguments(target)]);
   const { exitCode, stderr } = await execa(program, args, { reject: false, cwd: "/", stdin: "ignore" });
   if (exitCode !== 0) throw new LabError(`ssh to m${target.number} failed: ${stderr?.trim() ?? ""}`);
 }
 
-function lock({ name }: Reach): Promise<AsyncDisposable> {
+function lock({ name }: SshTarget): Promise<AsyncDisposable> {
   return acquireLock(`ssh ${name}`, {
     what: "the connection to the machine",
     timeoutMs: CONNECT_TIMEOUT_MS + 10_000,

@@ -7,8 +7,8 @@ import { LabError } from "../lab-error.ts";
 import { LabState, MachineState } from "../state.ts";
 
 /** The host paths of one machine's files. */
-export interface MachineFolders {
-  readonly folder: string;
+export interface MachinePaths {
+  readonly directory: string;
   readonly upper: string;
   readonly work: string;
   /** The mount point of its root, which is mounted only in its own mount namespace. */
@@ -29,25 +29,25 @@ export interface MachineFolders {
 
 /** A lab's state directory, which holds its records and its machines' disks. */
 export class LabStore {
-  readonly folder: string;
+  readonly directory: string;
 
   constructor(directory: string) {
-    this.folder = directory;
+    this.directory = directory;
   }
 
   /** The private SSH key for VMs. The public key has the same path with .pub appended. */
   get sshKey(): string {
-    return join(this.folder, "ssh-key");
+    return join(this.directory, "ssh-key");
   }
 
   script(name: "launch" | "enter" | "tools"): string {
-    return join(this.folder, name);
+    return join(this.directory, name);
   }
 
-  machine(number: number): MachineFolders {
-    const directory = join(this.folder, `m${number}`);
+  machine(number: number): MachinePaths {
+    const directory = join(this.directory, `m${number}`);
     return {
-      folder: directory,
+      directory,
       upper: join(directory, "upper"),
       work: join(directory, "work"),
       root: join(directory, "root"),
@@ -64,20 +64,20 @@ export class LabStore {
   }
 
   readLab(): Promise<LabState | undefined> {
-    return readRecord(join(this.folder, "lab.json"), LabState);
+    return readRecord(join(this.directory, "lab.json"), LabState);
   }
 
   writeLab(state: LabState): Promise<void> {
-    return writeRecord(join(this.folder, "lab.json"), state);
+    return writeRecord(join(this.directory, "lab.json"), state);
   }
 
   readMachine(number: number): Promise<MachineState | undefined> {
-    return readRecord(join(this.machine(number).folder, "machine.json"), MachineState);
+    return readRecord(join(this.machine(number).directory, "machine.json"), MachineState);
   }
 
   /** Records a machine. Also writes its cgroups as plain lists, one per line, for the scripts that join them. */
   async writeMachine(state: MachineState): Promise<void> {
-    const { folder: directory, cgroups, joined } = this.machine(state.number);
+    const { directory, cgroups, joined } = this.machine(state.number);
     await writeRecord(join(directory, "machine.json"), state);
     await writeFileAtomic(cgroups, lines(state.cgroups), { mode: 0o600 });
     await writeFileAtomic(joined, lines(state.joined), { mode: 0o600 });
@@ -85,7 +85,7 @@ export class LabStore {
 
   /** Lists the numbers of the machines that have a directory, in order. */
   async machineNumbers(): Promise<number[]> {
-    const entries = await readdir(this.folder).catch((error: NodeJS.ErrnoException) => {
+    const entries = await readdir(this.directory).catch((error: NodeJS.ErrnoException) => {
       // An unreadable lab must not be reported as down.
       if (error.code === "EACCES")
         throw new LabError("some labs on this host are readable only by root", { hint: "run it with sudo" });
@@ -97,8 +97,8 @@ export class LabStore {
       .sort((left, right) => left - right);
   }
 
-  isThere(): Promise<boolean> {
-    return stat(this.folder).then(
+  exists(): Promise<boolean> {
+    return stat(this.directory).then(
       () => true,
       () => false,
     );
@@ -106,12 +106,12 @@ export class LabStore {
 
   async create(): Promise<void> {
     // The directory contains the machines' secrets, so only root may read it.
-    await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    await mkdir(this.directory, { recursive: true, mode: 0o700 });
   }
 }
 
 /** Removes a directory recursively, without descending into mounted file systems. */
-export async function removeFolder(path: string): Promise<void> {
+export async function removeDirectory(path: string): Promise<void> {
   const { exitCode, stderr } = await execa("rm", ["-rf", "--one-file-system", "--", path], { reject: false });
   if (exitCode !== 0) throw new LabError(`could not remove ${path}: ${stderr.trim()}`);
 }

@@ -1,6 +1,6 @@
 import { createSocket, type Socket } from "node:dgram";
 import { isIPv6 } from "node:net";
-import type { Complaints } from "./complaints.ts";
+import type { NetworkErrorLog } from "./network-error-log.ts";
 import { formatAddress, type Endpoint } from "./endpoint.ts";
 import { broadcastAddress, type NetworkInterface } from "./interfaces.ts";
 import { isIpv6Missing } from "./ipv6.ts";
@@ -14,7 +14,7 @@ const RECEIVE_BUFFER_BYTES = 1 << 20;
 
 export interface DatagramsOptions {
   readonly port: number;
-  readonly complaints: Complaints;
+  readonly errorLog: NetworkErrorLog;
   readonly onDatagram: (from: string, bytes: Uint8Array) => void;
 }
 
@@ -99,7 +99,7 @@ export class Datagrams implements AsyncDisposable {
     } catch (error) {
       // The kernel keeps a membership while an interface is briefly absent, and then reports EADDRINUSE.
       if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") this.#joined.add(link);
-      else this.#options.complaints.hear("joining a multicast group", error);
+      else this.#options.errorLog.report("joining a multicast group", error);
     }
   }
 
@@ -118,13 +118,13 @@ export class Datagrams implements AsyncDisposable {
         socket.setBroadcast(true);
         this.#senders.set(address, socket);
       } catch (error) {
-        this.#options.complaints.hear("opening a socket for an address", error);
+        this.#options.errorLog.report("opening a socket for an address", error);
       }
     }
   }
 
   #transmit(socket: Socket, bytes: Uint8Array, port: number, host: string): void {
-    const logError = (error: unknown): void => this.#options.complaints.hear("sending a datagram", error);
+    const logError = (error: unknown): void => this.#options.errorLog.report("sending a datagram", error);
     try {
       socket.send(bytes, port, host, (error) => {
         if (error) logError(error);
@@ -155,7 +155,7 @@ async function bind(socket: Socket, address: string, options: DatagramsOptions):
       resolve();
     });
   });
-  socket.on("error", (error) => options.complaints.hear("receiving datagrams", error));
+  socket.on("error", (error) => options.errorLog.report("receiving datagrams", error));
   socket.on("message", (bytes, { address: host, port }) =>
     options.onDatagram(formatAddress({ host, port }), bytes),
   );

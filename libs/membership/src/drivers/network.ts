@@ -1,6 +1,6 @@
 import type { Logger } from "@cluster-os/std";
 import type { Address } from "../table/member.ts";
-import { Complaints } from "./complaints.ts";
+import { NetworkErrorLog } from "./network-error-log.ts";
 import { Datagrams } from "./datagrams.ts";
 import { parseAddress } from "./endpoint.ts";
 import { readInterfaces, type NetworkInterface } from "./interfaces.ts";
@@ -37,12 +37,12 @@ const RESYNC_MS = 50_000;
 /** Opens the gossip port for UDP and TCP on every usable interface, and tracks added and removed interfaces. */
 export async function openNetwork(options: NetworkOptions): Promise<Network> {
   const { port, callers, onDatagram, interfacesChanged } = options;
-  const complaints = new Complaints(options.logger);
+  const complaints = new NetworkErrorLog(options.logger);
   // If a later step fails, the sockets that are already open are closed.
   await using opened = new AsyncDisposableStack();
-  const datagrams = opened.use(await Datagrams.open({ port, complaints, onDatagram }));
+  const datagrams = opened.use(await Datagrams.open({ port, errorLog: complaints, onDatagram }));
   const onMessage = (from: Address, bytes: Uint8Array): void => onDatagram(from, bytes, true);
-  const streams = opened.use(await Streams.open({ port, complaints, callers, onMessage }));
+  const streams = opened.use(await Streams.open({ port, errorLog: complaints, callers, onMessage }));
   let interfaces: readonly NetworkInterface[] = [];
   const rescan = async (): Promise<void> => {
     interfaces = readInterfaces(options.isWanted);
@@ -54,7 +54,7 @@ export async function openNetwork(options: NetworkOptions): Promise<Network> {
   const queueScan = (): void => {
     scanning = scanning
       .then(rescan)
-      .catch((error: unknown) => complaints.hear("listing the network interfaces", error));
+      .catch((error: unknown) => complaints.report("listing the network interfaces", error));
   };
   const timer = setInterval(queueScan, interfacesChanged ? RESYNC_MS : RESCAN_MS);
   const subscription = interfacesChanged?.(queueScan);

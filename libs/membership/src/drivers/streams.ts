@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { hostOf } from "../address.ts";
 import { FrameReader, frameHeader } from "./frame-reader.ts";
-import type { Complaints } from "./complaints.ts";
+import type { NetworkErrorLog } from "./network-error-log.ts";
 import { formatAddress, type Endpoint } from "./endpoint.ts";
 import { isIpv6Missing } from "./ipv6.ts";
 import { ConnectionLimiter, type ConnectionSlot } from "./connection-limiter.ts";
@@ -26,7 +26,7 @@ export interface Callers {
 
 export interface StreamsOptions {
   readonly port: number;
-  readonly complaints: Complaints;
+  readonly errorLog: NetworkErrorLog;
   readonly callers: Callers;
   readonly onMessage: (from: string, bytes: Uint8Array) => void;
 }
@@ -52,7 +52,7 @@ export class Streams implements AsyncDisposable {
       if (!isIpv6Missing(error)) throw error;
       await streams.#listen("0.0.0.0");
     }
-    streams.#server.on("error", (error) => options.complaints.hear("accepting connections", error));
+    streams.#server.on("error", (error) => options.errorLog.report("accepting connections", error));
     return streams;
   }
 
@@ -73,7 +73,7 @@ export class Streams implements AsyncDisposable {
   }
 
   #admit(socket: Socket): void {
-    const { callers, complaints } = this.#options;
+    const { callers, errorLog: complaints } = this.#options;
     this.#watch(socket, "receiving over TCP");
     const host = hostOf(formatAddress({ host: socket.remoteAddress ?? "", port: 0 }));
     const slot = (callers.isMemberAt(host) ? this.#members : this.#nonMembers).admit(host);
@@ -82,11 +82,11 @@ export class Streams implements AsyncDisposable {
       return this.#receive(socket, host, slot);
     }
     socket.destroy();
-    complaints.hear("accepting connections", new Error(`too many connections; rejected one from ${host}`));
+    complaints.report("accepting connections", new Error(`too many connections; rejected one from ${host}`));
   }
 
   #receive(socket: Socket, host: string, slot: ConnectionSlot): void {
-    const { callers, complaints, onMessage } = this.#options;
+    const { callers, errorLog: complaints, onMessage } = this.#options;
     const reader = new FrameReader((start) => callers.refuses(start));
     const closeIfNoPrefix = (): void => void (reader.hasValidPrefix || socket.destroy());
     // setImmediate lets data that arrived while this process was busy be read first.
@@ -100,7 +100,7 @@ export class Streams implements AsyncDisposable {
       if (frame !== "too long") return onMessage(`${host}:${frame.port}`, frame.bytes);
       // Garbage from a non-member can start with any length. Only a member's is worth logging.
       if (callers.isMemberAt(host))
-        complaints.hear(
+        complaints.report(
           "receiving over TCP",
           new Error(`${host} announced a message that exceeds the size limit`),
         );
@@ -111,7 +111,7 @@ export class Streams implements AsyncDisposable {
   #watch(socket: Socket, doing: string): void {
     this.#sockets.add(socket);
     const deadline = setTimeout(() => socket.destroy(), TIMEOUT_MS);
-    socket.on("error", (error) => this.#options.complaints.hear(doing, error));
+    socket.on("error", (error) => this.#options.errorLog.report(doing, error));
     socket.on("close", () => {
       clearTimeout(deadline);
       this.#sockets.delete(socket);

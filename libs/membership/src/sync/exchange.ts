@@ -117,7 +117,7 @@ export class Exchange {
   }
 
   /** Requests the statement of an admitted sender that is not in the table yet. */
-  greet(stranger: KnownReceiver): void {
+  requestStatement(stranger: KnownReceiver): void {
     const body: Body = { kind: "sync-data", members: [stranger.nodeId], facts: [] };
     this.#core.outbox.sendAll(stranger, body, [this.#selfUpdate()], MORE_DATA);
   }

@@ -10,7 +10,7 @@ import type { Address } from "../table/member.ts";
  */
 export type Misconduct = "news" | "fact" | "forged";
 
-export interface Misdeed {
+export interface MisconductReport {
   readonly kind: "misconduct";
   /**
    * The claimed sender. For a forged message this is the victim, and only the address identifies the real
@@ -38,11 +38,11 @@ interface Allowance {
  * acknowledged and other nodes' reports about it still apply, so a faulty member is not declared failed.
  */
 export class MisconductTracker {
-  readonly #emit: (misdeed: Misdeed) => void;
+  readonly #emit: (misdeed: MisconductReport) => void;
   readonly #reported = new Set<string>();
   readonly #allowances = new Map<NodeId, Allowance>();
 
-  constructor(emit: (misdeed: Misdeed) => void) {
+  constructor(emit: (misdeed: MisconductReport) => void) {
     this.#emit = emit;
   }
 
@@ -55,7 +55,7 @@ export class MisconductTracker {
     return allowance.left >= 1;
   }
 
-  refused(misdeed: Omit<Misdeed, "kind">, now: Instant): void {
+  refused(misdeed: Omit<MisconductReport, "kind">, now: Instant): void {
     const { nodeId, what } = misdeed;
     const name = `${what} ${nodeId}`;
     if (!this.#reported.has(name) && this.#reported.size < MAX_TRACKED) {

@@ -3,7 +3,7 @@ import {
   deriveKey,
   isAuthentic,
   isSafePublicKey,
-  keptKey,
+  toSecretKey,
   nodeIdOf,
   openWithKey,
   pairSecret,
@@ -216,7 +216,7 @@ export class Sealing {
   #subKey(ringKey: RingKey, sender: NodeId): SecretKey {
     const known = this.#subKeys.get(`${ringKey.id} ${sender}`);
     if (known) return known;
-    return keptKey(deriveKey(ringKey.key, utf8(this.#clusterId), `cluster-os/membership/v1/${sender}`));
+    return toSecretKey(deriveKey(ringKey.key, utf8(this.#clusterId), `cluster-os/membership/v1/${sender}`));
   }
 
   #cacheSubKey(ringKey: RingKey, sender: NodeId, key: SecretKey): void {
@@ -243,7 +243,7 @@ export class Sealing {
     const known = this.#pairKeys.get(other);
     if (known) return known;
     const secret = pairSecret(this.#identity, publicKeyOf(other));
-    return secret && keptKey(deriveKey(secret, utf8(this.#clusterId), "cluster-os/membership/v1/pair"));
+    return secret && toSecretKey(deriveKey(secret, utf8(this.#clusterId), "cluster-os/membership/v1/pair"));
   }
 
   #cachePairKey(other: NodeId, key: SecretKey): void {

@@ -2,7 +2,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { execa } from "execa";
 import { z } from "zod";
 import { meshMtu, type LinkAction, type LinkState } from "../plan-link.ts";
-import { isUnderlayInterface } from "./link-places.ts";
+import { isUnderlayInterface } from "./link-scopes.ts";
 
 /** Manages this host's interfaces, addresses and routes. */
 export interface LinkDriver {

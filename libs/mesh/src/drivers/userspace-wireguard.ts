@@ -2,7 +2,7 @@ import { readdir, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { WireGuardError, type DeviceChange, type DeviceState, type WireGuardDevice } from "../device.ts";
-import { checkAnswer, encodeChange, GET_REQUEST, parseState } from "../uapi.ts";
+import { checkResponse, encodeChange, GET_REQUEST, parseState } from "../uapi.ts";
 
 export interface UserspaceWireGuardOptions {
   /** The directory of the daemons' sockets. Default: /run/wireguard and /var/run/wireguard, which are usually the same. */
@@ -38,7 +38,7 @@ export class UserspaceWireGuard implements WireGuardDevice {
   }
 
   async configure(name: string, change: DeviceChange): Promise<void> {
-    checkAnswer(name, await this.#request(name, encodeChange(change)));
+    checkResponse(name, await this.#request(name, encodeChange(change)));
   }
 
   /** Removes the socket, which makes the daemon exit and delete its interface. */

@@ -62,7 +62,7 @@ export class DiskWork implements AsyncDisposable {
   }
 
   /** Makes the next scan a full one. */
-  lookAtAll(): void {
+  requestFullScan(): void {
     this.#fullScanAt = -Infinity;
   }
 
@@ -202,7 +202,7 @@ export class DiskWork implements AsyncDisposable {
     const { directory, order, store, owner } = this.#options;
     try {
       this.#watch.reset();
-      this.lookAtAll();
+      this.requestFullScan();
       const onWritten = (entries: number): void => void (this.#written = entries);
       await restoreDirectory({ directory, manifest, store, onWritten, ...(owner ? { owner } : {}) });
       // The old reader would keep requiring files of the replaced directory, which this snapshot may never have had.

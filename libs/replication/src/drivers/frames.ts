@@ -1,7 +1,7 @@
 /** A frame is a 4-byte big-endian length followed by the message. */
 const HEADER_BYTES = 4;
 /** Large enough for a manifest of several hundred thousand files, or for a batch of blocks. */
-export const LARGEST_MESSAGE_BYTES = 64 * 1024 * 1024;
+export const MAX_MESSAGE_BYTES = 64 * 1024 * 1024;
 
 export function frame(bytes: Uint8Array): readonly [Buffer, Uint8Array] {
   const header = Buffer.alloc(HEADER_BYTES);
@@ -27,7 +27,7 @@ export class FrameReader {
     if (this.#size < HEADER_BYTES) return undefined;
     if ((this.#parts[0]?.length ?? 0) < HEADER_BYTES) this.#join();
     const length = (this.#parts[0] as Buffer).readUInt32BE();
-    if (length > LARGEST_MESSAGE_BYTES) throw new RangeError(`a message of ${length} bytes`);
+    if (length > MAX_MESSAGE_BYTES) throw new RangeError(`a message of ${length} bytes`);
     if (this.#size < HEADER_BYTES + length) return undefined;
     const all = this.#join();
     this.#parts = all.length > HEADER_BYTES + length ? [all.subarray(HEADER_BYTES + length)] : [];

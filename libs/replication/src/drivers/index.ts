@@ -1,7 +1,7 @@
 /**
  * The I/O side of replication: the on-disk store, access to the directory, the TLS transport, and the driver that runs the core.
  */
-export { openFolderStore, type FolderStoreOptions } from "./folder-store.ts";
+export { openDirectoryStore, type DirectoryStoreOptions } from "./directory-store.ts";
 export { DirectoryReader, ReadingError } from "./read-directory.ts";
 export {
   NotLeadingError,
@@ -20,3 +20,4 @@ export {
 } from "./certificate.ts";
 export { openTlsTransport } from "./tls-transport.ts";
 export type { Credentials, TlsTransportOptions } from "./tls-options.ts";
+export * from "./deprecated.ts";

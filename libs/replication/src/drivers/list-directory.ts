@@ -1,7 +1,7 @@
 import { lstatSync, readdirSync, readlinkSync, type BigIntStats } from "node:fs";
 import type { Entry } from "../entry.ts";
-import { isKept, type ReadingOrder } from "../reading-order.ts";
-import type { Turns } from "./turns.ts";
+import { isReplicatedPath, type ReadingOrder } from "../reading-order.ts";
+import type { Yielder } from "./yielder.ts";
 
 type DirectoryEntry = Extract<Entry, { kind: "folder" }>;
 type Link = Extract<Entry, { kind: "link" }>;
@@ -38,7 +38,7 @@ const SETTLED_MS = 100;
 export class DirectoryLister {
   readonly #directory: string;
   readonly #order: ReadingOrder;
-  readonly #yielder: Turns;
+  readonly #yielder: Yielder;
   readonly #isAged: (path: string, stats: BigIntStats) => boolean;
   #known = new Map<string, CachedDirectory>();
 
@@ -46,14 +46,14 @@ export class DirectoryLister {
     directory: string,
     order: ReadingOrder,
     options: {
-      readonly turns: Turns;
+      readonly yielder: Yielder;
       /** Returns whether incremental scans may skip this entry. */
       readonly isAged: (path: string, stats: BigIntStats) => boolean;
     },
   ) {
     this.#directory = directory;
     this.#order = order;
-    this.#yielder = options.turns;
+    this.#yielder = options.yielder;
     this.#isAged = options.isAged;
   }
 
@@ -101,7 +101,7 @@ export class DirectoryLister {
     const entries = orMissing(() => readdirSync(this.#fullPath(directoryPath), { withFileTypes: true }));
     for (const entry of entries ?? []) {
       const path = directoryPath === "" ? entry.name : `${directoryPath}/${entry.name}`;
-      if (!isKept(this.#order, path)) continue;
+      if (!isReplicatedPath(this.#order, path)) continue;
       if (entry.isFile()) contents.files.push(path);
       else if (entry.isDirectory()) contents.folders.push(path);
       else if (entry.isSymbolicLink()) {

@@ -4,7 +4,7 @@ import { BLOCK_BYTES, hashOf, sameEntry, sortEntries, type Entry, type Hash } fr
 import { mayVanish, planReading, type ReadingOrder, type ReadStep } from "../reading-order.ts";
 import type { Store } from "../store/store.ts";
 import { ageOf, DirectoryLister, orMissing, settledStampOf, stampOf } from "./list-directory.ts";
-import { Turns } from "./turns.ts";
+import { Yielder } from "./yielder.ts";
 
 /** A scan failed because a required file is missing or a file changed while it was read. */
 export class ReadingError extends Error {
@@ -44,7 +44,7 @@ export class DirectoryReader {
   #before: readonly Entry[];
   /** Paths of the required files (`ReadingOrder.lasting`) seen so far. */
   readonly #required: Set<string>;
-  readonly #yielder = new Turns();
+  readonly #yielder = new Yielder();
 
   constructor(directory: string, order: ReadingOrder, store: Store, options: ReaderOptions = {}) {
     this.#directory = directory;
@@ -52,7 +52,7 @@ export class DirectoryReader {
     this.#store = store;
     this.#agedMs = options.agedMs ?? AGED_MS;
     this.#lister = new DirectoryLister(directory, order, {
-      turns: this.#yielder,
+      yielder: this.#yielder,
       isAged: (path, stats) => this.#isAged(path, stats),
     });
     this.#before = options.entries ?? store.inventory.snapshots.at(-1)?.entries ?? [];

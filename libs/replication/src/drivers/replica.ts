@@ -167,7 +167,7 @@ export class Replica implements AsyncDisposable {
     this.#flushes.push(flush);
     const stop = (): void => reject(signal.reason as Error);
     signal.addEventListener("abort", stop, { once: true });
-    this.#disk.lookAtAll();
+    this.#disk.requestFullScan();
     this.#step({ kind: "changed" });
     try {
       await promise;

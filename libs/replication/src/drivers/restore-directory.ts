@@ -18,7 +18,7 @@ import type { Manifest } from "../manifest.ts";
 import { showPosition } from "../position.ts";
 import type { Store } from "../store/store.ts";
 import { flush } from "./flush.ts";
-import { Turns } from "./turns.ts";
+import { Yielder } from "./yielder.ts";
 
 export interface Owner {
   readonly uid: number;
@@ -58,7 +58,7 @@ export async function restoreDirectory(options: RestoreOptions): Promise<void> {
   await rm(staging, { recursive: true, force: true });
   await mkdir(staging, { recursive: true, mode: 0o700 });
   const damaged: Hash[] = [];
-  const yielder = new Turns();
+  const yielder = new Yielder();
   for (const [at, entry] of manifest.entries.entries()) {
     damaged.push(...(await restoreEntry(staging, entry, store, owner)));
     onWritten?.(at + 1);

@@ -2,9 +2,9 @@ import { createServer, type Server, type Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { describeError } from "@cluster-os/std";
 import type { ReplicaId } from "../manifest.ts";
-import type { Hearer, Transport } from "../transport.ts";
+import type { MessageListener, Transport } from "../transport.ts";
 import { FrameReader } from "./frames.ts";
-import { Line } from "./tls-line.ts";
+import { OutboundConnection } from "./tls-connection.ts";
 import { HANDSHAKE_MS, peerOf } from "./tls-peer.ts";
 import type { TlsTransportOptions } from "./tls-options.ts";
 
@@ -26,11 +26,11 @@ export async function openTlsTransport(options: TlsTransportOptions): Promise<Tr
 class TlsTransport implements Transport, AsyncDisposable {
   readonly #options: TlsTransportOptions;
   readonly #server: Server;
-  readonly #listeners = new Set<Hearer>();
+  readonly #listeners = new Set<MessageListener>();
   readonly #sockets = new Set<Socket>();
   /** The inbound connection of each replica. */
   readonly #inbound = new Map<ReplicaId, TLSSocket>();
-  readonly #outbound = new Map<ReplicaId, Line>();
+  readonly #outbound = new Map<ReplicaId, OutboundConnection>();
 
   constructor(options: TlsTransportOptions) {
     this.#options = options;
@@ -54,11 +54,11 @@ class TlsTransport implements Transport, AsyncDisposable {
 
   send(to: ReplicaId, bytes: Uint8Array): void {
     let connection = this.#outbound.get(to);
-    if (!connection) this.#outbound.set(to, (connection = new Line(to, this.#options)));
+    if (!connection) this.#outbound.set(to, (connection = new OutboundConnection(to, this.#options)));
     connection.send(bytes);
   }
 
-  listen(listener: Hearer): Disposable {
+  listen(listener: MessageListener): Disposable {
     this.#listeners.add(listener);
     return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
   }

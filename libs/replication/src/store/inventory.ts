@@ -1,13 +1,13 @@
 import type { Hash } from "../entry.ts";
 import { blocksOf, decodeManifest, positionOf, type Manifest } from "../manifest.ts";
 import { comparePositions, type Position } from "../position.ts";
-import type { KeptPromise } from "./kept-promise.ts";
+import type { StoredPromise } from "./stored-promise.ts";
 import { manifestPosition } from "./layout.ts";
-import { decodePromise } from "./kept-promise.ts";
+import { decodePromise } from "./stored-promise.ts";
 
 /** The verified contents of a store. */
 export interface Inventory {
-  readonly promise: KeptPromise | undefined;
+  readonly promise: StoredPromise | undefined;
   /** Intact snapshots, oldest first. */
   readonly snapshots: readonly Manifest[];
   /** The newest damaged snapshot, if it is newer than all intact ones. */

@@ -1,8 +1,8 @@
 import type { Hash } from "../entry.ts";
 import { encodeManifest, type Manifest } from "../manifest.ts";
 import type { Position } from "../position.ts";
-import type { KeptPromise } from "./kept-promise.ts";
-import { encodePromise } from "./kept-promise.ts";
+import type { StoredPromise } from "./stored-promise.ts";
+import { encodePromise } from "./stored-promise.ts";
 
 /**
  * One disk operation, with paths relative to the store's directory. File contents are durable only after `sync`, and directory
@@ -25,18 +25,18 @@ export type DiskStep =
  * manifests/0000000003-0000000041  epoch and sequence; written only after all of its blocks
  */
 export const PROMISE_FILE = "promise";
-export const BLOCKS_FOLDER = "blocks";
-export const MANIFESTS_FOLDER = "manifests";
+export const BLOCKS_DIRECTORY = "blocks";
+export const MANIFESTS_DIRECTORY = "manifests";
 
 const EPOCH_DIGITS = 10;
 const SEQUENCE_DIGITS = 16;
 
-export function blockFolder(hash: Hash): string {
-  return `${BLOCKS_FOLDER}/${hash.slice(0, 2)}`;
+export function blockDirectory(hash: Hash): string {
+  return `${BLOCKS_DIRECTORY}/${hash.slice(0, 2)}`;
 }
 
 export function blockPath(hash: Hash): string {
-  return `${blockFolder(hash)}/${hash}`;
+  return `${blockDirectory(hash)}/${hash}`;
 }
 
 export function manifestFile({ epoch, sequence }: Position): string {
@@ -50,22 +50,22 @@ export function manifestPosition(file: string): Position | undefined {
 }
 
 /** Returns the steps that create an empty store. */
-export function foundingSteps(): readonly DiskStep[] {
+export function createStoreSteps(): readonly DiskStep[] {
   return [
-    { kind: "make-folder", path: BLOCKS_FOLDER },
-    { kind: "make-folder", path: MANIFESTS_FOLDER },
+    { kind: "make-folder", path: BLOCKS_DIRECTORY },
+    { kind: "make-folder", path: MANIFESTS_DIRECTORY },
     { kind: "sync-folder", path: "." },
   ];
 }
 
-export function promiseSteps(promise: KeptPromise): readonly DiskStep[] {
+export function promiseSteps(promise: StoredPromise): readonly DiskStep[] {
   return replaceSteps(".", PROMISE_FILE, encodePromise(promise));
 }
 
 /** Writes a block directly under its final name. Its hash reveals a torn write, and no manifest refers to it yet. */
 export function putSteps(hash: Hash, bytes: Uint8Array): readonly DiskStep[] {
   return [
-    { kind: "make-folder", path: blockFolder(hash) },
+    { kind: "make-folder", path: blockDirectory(hash) },
     { kind: "write", path: blockPath(hash), bytes },
   ];
 }
@@ -76,16 +76,16 @@ export function putSteps(hash: Hash, bytes: Uint8Array): readonly DiskStep[] {
  * leaves this one.
  */
 export function commitSteps(manifest: Manifest, fresh: readonly Hash[]): readonly DiskStep[] {
-  const directories = [...new Set(fresh.map(blockFolder))];
+  const directories = [...new Set(fresh.map(blockDirectory))];
   const blocks: readonly DiskStep[] =
     fresh.length === 0
       ? []
       : [
           { kind: "sync", paths: fresh.map(blockPath) },
           ...directories.map((path): DiskStep => ({ kind: "sync-folder", path })),
-          { kind: "sync-folder", path: BLOCKS_FOLDER },
+          { kind: "sync-folder", path: BLOCKS_DIRECTORY },
         ];
-  return [...blocks, ...replaceSteps(MANIFESTS_FOLDER, manifestFile(manifest), encodeManifest(manifest))];
+  return [...blocks, ...replaceSteps(MANIFESTS_DIRECTORY, manifestFile(manifest), encodeManifest(manifest))];
 }
 
 /** Removes manifests before blocks, so that no manifest ever exists without its blocks. */
@@ -94,9 +94,9 @@ export function discardSteps(positions: readonly Position[], hashes: readonly Ha
   return [
     ...positions.map((position): DiskStep => ({
       kind: "remove",
-      path: `${MANIFESTS_FOLDER}/${manifestFile(position)}`,
+      path: `${MANIFESTS_DIRECTORY}/${manifestFile(position)}`,
     })),
-    { kind: "sync-folder", path: MANIFESTS_FOLDER },
+    { kind: "sync-folder", path: MANIFESTS_DIRECTORY },
     ...hashes.map((hash): DiskStep => ({ kind: "remove", path: blockPath(hash) })),
   ];
 }

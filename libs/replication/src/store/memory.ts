@@ -1,9 +1,9 @@
 import { hashOf, type Hash } from "../entry.ts";
 import { blocksOf, encodeManifest, type Manifest } from "../manifest.ts";
 import type { Position } from "../position.ts";
-import type { KeptPromise } from "./kept-promise.ts";
+import type { StoredPromise } from "./stored-promise.ts";
 import { takeInventory, type Inventory } from "./inventory.ts";
-import { encodePromise } from "./kept-promise.ts";
+import { encodePromise } from "./stored-promise.ts";
 import { manifestFile } from "./layout.ts";
 import { StoreError, type Store } from "./store.ts";
 
@@ -28,7 +28,7 @@ export class MemoryStore implements Store {
     this.inventory = takeInventory({ promise: this.#promise, manifests: this.#manifests, blocks }, name);
   }
 
-  async promise(promise: KeptPromise): Promise<void> {
+  async promise(promise: StoredPromise): Promise<void> {
     this.#promise = encodePromise(promise);
   }
 

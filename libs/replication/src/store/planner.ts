@@ -1,12 +1,12 @@
 import type { Hash } from "../entry.ts";
 import { blocksOf, type Manifest } from "../manifest.ts";
 import type { Position } from "../position.ts";
-import type { KeptPromise } from "./kept-promise.ts";
+import type { StoredPromise } from "./stored-promise.ts";
 import type { Inventory } from "./inventory.ts";
 import {
   commitSteps,
   discardSteps,
-  MANIFESTS_FOLDER,
+  MANIFESTS_DIRECTORY,
   promiseSteps,
   putSteps,
   type DiskStep,
@@ -25,12 +25,12 @@ export class StorePlanner {
   /** Returns the steps to run before the store is read, because a visible directory entry may not be durable yet. */
   static openingSteps(): readonly DiskStep[] {
     return [
-      { kind: "sync-folder", path: MANIFESTS_FOLDER },
+      { kind: "sync-folder", path: MANIFESTS_DIRECTORY },
       { kind: "sync-folder", path: "." },
     ];
   }
 
-  promise(promise: KeptPromise): readonly DiskStep[] {
+  promise(promise: StoredPromise): readonly DiskStep[] {
     return promiseSteps(promise);
   }
 

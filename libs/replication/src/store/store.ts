@@ -1,7 +1,7 @@
 import type { Hash } from "../entry.ts";
 import type { Manifest } from "../manifest.ts";
 import type { Position } from "../position.ts";
-import type { KeptPromise } from "./kept-promise.ts";
+import type { StoredPromise } from "./stored-promise.ts";
 import type { Inventory } from "./inventory.ts";
 
 /**
@@ -11,7 +11,7 @@ import type { Inventory } from "./inventory.ts";
 export interface Store {
   /** The store's contents when it was opened. */
   readonly inventory: Inventory;
-  promise(promise: KeptPromise): Promise<void>;
+  promise(promise: StoredPromise): Promise<void>;
   /** Returns whether the block was written or found at opening, and has not been discarded since. */
   has(hash: Hash): boolean;
   put(hash: Hash, bytes: Uint8Array): Promise<void>;

@@ -18,7 +18,7 @@ import {
 const rng = seededRng(1);
 
 /** A simulated node. Its directory maps paths to texts, and its store maps hashes to bytes. */
-export class Machine {
+export class TestNode {
   readonly id: ReplicaId;
   readonly blocks = new Map<Hash, Uint8Array>();
   directory = new Map<string, string>();
@@ -26,17 +26,17 @@ export class Machine {
   /** While true, the results of disk operations are queued. */
   isDiskSlow = false;
   /** The queued results of disk operations. */
-  readonly diskAnswers: ReplicationInput[] = [];
+  readonly diskResults: ReplicationInput[] = [];
   readonly #config: Partial<ReplicationConfig>;
   replication: Replication;
 
   constructor(id: ReplicaId, config: Partial<ReplicationConfig>) {
     this.id = id;
     this.#config = config;
-    this.replication = this.begin(EMPTY_INVENTORY, 0);
+    this.replication = this.start(EMPTY_INVENTORY, 0);
   }
 
-  begin(inventory: Inventory, now: Instant): Replication {
+  start(inventory: Inventory, now: Instant): Replication {
     const { id: self } = this;
     this.replication = new Replication({ self, name: "test", inventory, config: this.#config, now });
     return this.replication;
@@ -46,22 +46,22 @@ export class Machine {
 /** Simulated nodes on a network that drops messages only on request, for step-by-step tests. */
 export class Cluster {
   now: Instant = 0;
-  readonly machines: ReadonlyMap<ReplicaId, Machine>;
+  readonly nodes: ReadonlyMap<ReplicaId, TestNode>;
   readonly #inFlight: { readonly from: ReplicaId; readonly to: ReplicaId; readonly message: Message }[] = [];
   /** Nodes that are partitioned from all others. */
-  readonly away = new Set<ReplicaId>();
+  readonly partitioned = new Set<ReplicaId>();
   /** Decides which messages are lost. */
-  loses: (from: ReplicaId, to: ReplicaId, message: Message) => boolean = () => false;
+  drops: (from: ReplicaId, to: ReplicaId, message: Message) => boolean = () => false;
 
   constructor(ids: readonly ReplicaId[], config: Partial<ReplicationConfig> = {}) {
-    this.machines = new Map(ids.map((id) => [id, new Machine(id, config)]));
+    this.nodes = new Map(ids.map((id) => [id, new TestNode(id, config)]));
   }
 
-  of(id: ReplicaId): Machine {
-    return this.machines.get(id) as Machine;
+  of(id: ReplicaId): TestNode {
+    return this.nodes.get(id) as TestNode;
   }
 
-  give(id: ReplicaId, input: ReplicationInput): void {
+  step(id: ReplicaId, input: ReplicationInput): void {
     const node = this.of(id);
     for (const effect of node.replication.step(input, this.now)) this.#execute(node, effect);
   }
@@ -76,18 +76,18 @@ export class Cluster {
       lost: undefined,
       blocks: [...this.of(id).blocks.keys()],
     };
-    this.of(id).begin(inventory, this.now);
+    this.of(id).start(inventory, this.now);
   }
 
   lead(id: ReplicaId, nomination: Partial<Nomination> & { readonly epoch: number }): void {
-    const all = { replicas: [...this.machines.keys()], mayFound: true, ...nomination };
-    this.give(id, { kind: "lead", nomination: all });
+    const all = { replicas: [...this.nodes.keys()], mayFound: true, ...nomination };
+    this.step(id, { kind: "lead", nomination: all });
     this.settle();
   }
 
   write(id: ReplicaId, path: string, content: string): void {
     this.of(id).directory.set(path, content);
-    this.give(id, { kind: "changed" });
+    this.step(id, { kind: "changed" });
   }
 
   /** Delivers all messages in flight, including those that they trigger. */
@@ -96,8 +96,8 @@ export class Cluster {
       const next = this.#inFlight.shift();
       if (!next) return;
       const { from, to, message } = next;
-      if (this.away.has(from) || this.away.has(to) || this.loses(from, to, message)) continue;
-      if (this.machines.has(to)) this.give(to, { kind: "message", from, message });
+      if (this.partitioned.has(from) || this.partitioned.has(to) || this.drops(from, to, message)) continue;
+      if (this.nodes.has(to)) this.step(to, { kind: "message", from, message });
     }
   }
 
@@ -106,8 +106,8 @@ export class Cluster {
     const end = this.now + ms;
     for (this.settle(); this.now < end; this.settle()) {
       this.now = Math.min(end, this.now + 5);
-      for (const [id, { replication }] of this.machines) {
-        if (replication.wakeAt <= this.now) this.give(id, { kind: "wake" });
+      for (const [id, { replication }] of this.nodes) {
+        if (replication.wakeAt <= this.now) this.step(id, { kind: "wake" });
       }
     }
   }
@@ -116,7 +116,7 @@ export class Cluster {
   diskCatchesUp(id: ReplicaId): void {
     const node = this.of(id);
     node.isDiskSlow = false;
-    for (const input of node.diskAnswers.splice(0)) this.give(id, input);
+    for (const input of node.diskResults.splice(0)) this.step(id, input);
     this.settle();
   }
 
@@ -130,7 +130,7 @@ export class Cluster {
     );
   }
 
-  #execute(node: Machine, effect: ReplicationEffect): void {
+  #execute(node: TestNode, effect: ReplicationEffect): void {
     node.effects.push(effect);
     switch (effect.kind) {
       case "send":
@@ -167,13 +167,13 @@ export class Cluster {
     }
   }
 
-  #completeDiskWork(node: Machine, input: ReplicationInput): void {
-    if (node.isDiskSlow) node.diskAnswers.push(input);
-    else this.give(node.id, input);
+  #completeDiskWork(node: TestNode, input: ReplicationInput): void {
+    if (node.isDiskSlow) node.diskResults.push(input);
+    else this.step(node.id, input);
   }
 }
 
-function capture(node: Machine): readonly Entry[] {
+function capture(node: TestNode): readonly Entry[] {
   return [...node.directory]
     .sort(([left], [right]) => (left < right ? -1 : 1))
     .map(([path, text]) => {
@@ -184,7 +184,7 @@ function capture(node: Machine): readonly Entry[] {
     });
 }
 
-function restore(node: Machine, manifest: Manifest): void {
+function restore(node: TestNode, manifest: Manifest): void {
   node.directory = new Map(
     manifest.entries.map((entry) => {
       const hash = entry.kind === "file" ? entry.hash : "";

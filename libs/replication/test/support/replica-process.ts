@@ -7,7 +7,12 @@ import { join } from "node:path";
 import { silentLogger } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { slurmReadingOrder } from "../../src/index.ts";
-import { openFolderStore, openReplica, openTlsTransport, type Credentials } from "../../src/drivers/index.ts";
+import {
+  openDirectoryStore,
+  openReplica,
+  openTlsTransport,
+  type Credentials,
+} from "../../src/drivers/index.ts";
 import { submit } from "./slurm-writer.ts";
 
 export interface ReplicaProcessOptions {
@@ -17,7 +22,7 @@ export interface ReplicaProcessOptions {
   readonly credentials: Credentials;
 }
 
-export type Order =
+export type Command =
   | { readonly kind: "lead"; readonly epoch: number; readonly mayFound: boolean }
   | { readonly kind: "burst"; readonly from: number };
 
@@ -46,7 +51,7 @@ const transport = await openTlsTransport({
   replicaOf: ({ commonName }) => commonName.replace(/^agent:/, ""),
   logger: silentLogger,
 });
-const store = await openFolderStore({ folder: join(root, "store"), name: "slurmctld" });
+const store = await openDirectoryStore({ folder: join(root, "store"), name: "slurmctld" });
 const replica = openReplica({
   self,
   name: "slurmctld",
@@ -58,7 +63,7 @@ const replica = openReplica({
 });
 const never = new AbortController().signal;
 process.on("disconnect", () => process.exit(0));
-process.on("message", (command: Order) => {
+process.on("message", (command: Command) => {
   if (command.kind === "burst") return void burst(command.from);
   const { epoch, mayFound } = command;
   void replica

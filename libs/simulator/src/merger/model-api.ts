@@ -1,4 +1,4 @@
-import type { MergerDecision, StandingPayload } from "@cluster-os/admission";
+import type { MergerDecision, ClusterReportPayload } from "@cluster-os/admission";
 import type { MergerStep, OtherCluster, planMerger } from "@cluster-os/formation";
 import type { Instant } from "@cluster-os/std";
 
@@ -12,7 +12,7 @@ const SETTLE_MS = 8_000;
 /** The state that one server read, and the step that it planned from it. */
 export interface Observation {
   readonly version: number;
-  readonly standing: StandingPayload;
+  readonly standing: ClusterReportPayload;
   readonly step: MergerStep;
 }
 

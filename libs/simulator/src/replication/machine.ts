@@ -1,8 +1,8 @@
 import {
-  BLOCKS_FOLDER,
+  BLOCKS_DIRECTORY,
   blockPath,
   hashOf,
-  MANIFESTS_FOLDER,
+  MANIFESTS_DIRECTORY,
   PROMISE_FILE,
   Replication,
   StorePlanner,
@@ -296,14 +296,14 @@ export class ReplicaMachine {
   }
 
   #manifests(): ReadonlyMap<string, Uint8Array> {
-    const paths = this.disk.list(MANIFESTS_FOLDER).filter((path) => !path.endsWith(".new"));
+    const paths = this.disk.list(MANIFESTS_DIRECTORY).filter((path) => !path.endsWith(".new"));
     return new Map(
-      paths.map((path) => [path.slice(MANIFESTS_FOLDER.length + 1), this.disk.read(path) as Uint8Array]),
+      paths.map((path) => [path.slice(MANIFESTS_DIRECTORY.length + 1), this.disk.read(path) as Uint8Array]),
     );
   }
 
   #soundBlocks(): ReadonlySet<Hash> {
-    const hashes = this.disk.list(BLOCKS_FOLDER).map((path) => path.split("/").at(-1) as Hash);
+    const hashes = this.disk.list(BLOCKS_DIRECTORY).map((path) => path.split("/").at(-1) as Hash);
     // The mutant that skips content verification trusts the block's name.
     return new Set(hashes.filter((hash) => this.#world.variation.rules?.isSound || this.#isSound(hash)));
   }

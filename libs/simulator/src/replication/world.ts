@@ -1,7 +1,7 @@
 import {
   decodeMessage,
   encodeMessage,
-  MANIFESTS_FOLDER,
+  MANIFESTS_DIRECTORY,
   newest,
   type ReplicaId,
   type ReplicaReport,
@@ -277,8 +277,8 @@ export class ReplicationWorld {
     const report = machine.core?.report();
     const paths = [
       ...machine.disk.list("blocks"),
-      ...machine.disk.list(MANIFESTS_FOLDER).slice(-1),
-      ...machine.disk.list(MANIFESTS_FOLDER).slice(-1),
+      ...machine.disk.list(MANIFESTS_DIRECTORY).slice(-1),
+      ...machine.disk.list(MANIFESTS_DIRECTORY).slice(-1),
     ];
     const path = paths[randomInteger(this.rng, Math.max(1, paths.length))];
     if (path === undefined || !report) return;

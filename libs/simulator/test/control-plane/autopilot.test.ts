@@ -1,6 +1,6 @@
 import { planAutopilot, type AutopilotObserved, type AutopilotPlan } from "@cluster-os/election";
 import { expect } from "chai";
-import { recordHistory, runHistory, type Moment, type ModelRules } from "../../src/index.ts";
+import { recordAutopilotRun, simulateAutopilot, type Moment, type ModelRules } from "../../src/index.ts";
 
 /** Only a few. Use `nx run simulator:explore-autopilot` for more. */
 const SEEDS = 12;
@@ -68,26 +68,26 @@ const mutants: readonly Mutant[] = [
 describe("a control plane under autopilot", () => {
   it(`never loses quorum through a membership change, and recovers after the faults: seeds 1 to ${SEEDS}`, () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const { violations } = runHistory({ seed, durationS: DURATION_S });
+      const { violations } = simulateAutopilot({ seed, durationS: DURATION_S });
       expect(violations, `seed ${seed}`).to.deep.equal([]);
     }
   }).timeout(60_000);
 
   it("is reproducible from its seed", () => {
-    const run = () => runHistory({ seed: 3, durationS: DURATION_S });
+    const run = () => simulateAutopilot({ seed: 3, durationS: DURATION_S });
     expect(run()).to.deep.equal(run());
   }).timeout(60_000);
 
   it("gives the same result when it is recorded", () => {
-    const { moments, ...report } = recordHistory({ seed: 3, durationS: DURATION_S });
+    const { moments, ...report } = recordAutopilotRun({ seed: 3, durationS: DURATION_S });
     expect(moments.length).to.be.greaterThan(0);
-    expect(report).to.deep.equal(runHistory({ seed: 3, durationS: DURATION_S }));
+    expect(report).to.deep.equal(simulateAutopilot({ seed: 3, durationS: DURATION_S }));
   }).timeout(60_000);
 
   it("adds a member only after all voters have been connected for a while", () => {
     let announced = 0;
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const { moments } = recordHistory({ seed, durationS: DURATION_S });
+      const { moments } = recordAutopilotRun({ seed, durationS: DURATION_S });
       for (const [at, { changes, members }] of moments.entries()) {
         if (!changes.some(({ kind }) => kind === "announce")) continue;
         announced += 1;
@@ -105,9 +105,9 @@ describe("detects a broken autopilot:", () => {
     it(name, () => {
       for (let seed = known ?? 1; seed <= (known ?? MAX_SEEDS); seed += 1) {
         const durationS = known === undefined ? DURATION_S : LONG_S;
-        const { violations } = runHistory({ seed, durationS, rules });
+        const { violations } = simulateAutopilot({ seed, durationS, rules });
         // The same seed must pass without the mutation, to show that the mutation causes the violation.
-        if (known !== undefined) expect(runHistory({ seed, durationS }).violations).to.deep.equal([]);
+        if (known !== undefined) expect(simulateAutopilot({ seed, durationS }).violations).to.deep.equal([]);
         if (violations.some((what) => violation.test(what))) return;
       }
       expect.fail("no run detects it");

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { runFencingHistory, runReplicationHistory } from "../../src/index.ts";
+import { simulateFencing, simulateReplication } from "../../src/index.ts";
 import { fencingMutants, MUTANTS_DURATION_S } from "../fencing/mutants.ts";
 import { replicationMutants } from "./mutants.ts";
 
@@ -8,8 +8,8 @@ const MINUTES = 60_000;
 const caught: [string, number, string][] = [];
 
 const cases = [
-  ...replicationMutants.map((mutant) => ({ ...mutant, durationS: 40, run: runReplicationHistory })),
-  ...fencingMutants.map((mutant) => ({ ...mutant, durationS: MUTANTS_DURATION_S, run: runFencingHistory })),
+  ...replicationMutants.map((mutant) => ({ ...mutant, durationS: 40, run: simulateReplication })),
+  ...fencingMutants.map((mutant) => ({ ...mutant, durationS: MUTANTS_DURATION_S, run: simulateFencing })),
 ];
 
 describe("detects broken replication:", () => {

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { runReplicationHistory } from "../../src/index.ts";
+import { simulateReplication } from "../../src/index.ts";
 import { replicationMutants } from "./mutants.ts";
 
 /** Only a few. Use `nx run simulator:explore-replication` for more. */
@@ -8,20 +8,20 @@ const SEEDS = 6;
 describe("a replicated directory", () => {
   it(`loses no acknowledged data, and converges: seeds 1 to ${SEEDS}`, () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const { violation } = runReplicationHistory({ seed, durationS: 20 });
+      const { violation } = simulateReplication({ seed, durationS: 20 });
       expect(violation, `seed ${seed}`).to.equal(undefined);
     }
   }).timeout(120_000);
 
   it("is reproducible from its seed", () => {
-    const run = () => runReplicationHistory({ seed: 3, durationS: 10 });
+    const run = () => simulateReplication({ seed: 3, durationS: 10 });
     expect(run()).to.deep.equal(run());
   }).timeout(60_000);
 
   it("detects each mutant with its known seed", () => {
     // Searching for new seeds takes minutes: nx run simulator:mutants.
     for (const { name, seed, variation, violation } of replicationMutants) {
-      const report = runReplicationHistory({ seed, variation });
+      const report = simulateReplication({ seed, variation });
       expect(report.violation, name).to.match(violation);
     }
   }).timeout(120_000);

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { refuseNewerFormat } from "../format.ts";
+import { rejectNewerFormat } from "../format.ts";
 import { readFileIfExists } from "./files.ts";
 
 /**
@@ -12,5 +12,5 @@ export async function checkStateDirectory(directory: string, supported = 1): Pro
   const text = (await readFileIfExists(path))?.toString("utf8").trim() ?? "1";
   if (!/^[1-9][0-9]{0,8}$/.test(text))
     throw new Error(`${path} is damaged: it must hold one number; copy it from another node`);
-  refuseNewerFormat(directory, { version: Number(text) }, supported);
+  rejectNewerFormat(directory, { version: Number(text) }, supported);
 }

@@ -12,7 +12,7 @@ export const OWN_FAULT_MS = 45_000;
 export const HANG_LIMIT_MS = 120_000;
 export const MOUNT_ATTEMPTS = 3;
 
-export interface MountTrouble {
+export interface MountFailure {
   readonly probe: Exclude<MountProbe, "ok">;
   readonly brokenForMs: number;
   /** How much of that time, up to now, Ceph has been serving or has been rejecting this node's key. */
@@ -20,18 +20,18 @@ export interface MountTrouble {
   readonly patience: number;
 }
 
-export interface MountVerdict {
+export interface MountDecision {
   /** Undefined: report the same as before. */
   readonly state: StorageMountState | undefined;
   readonly replace: boolean;
 }
 
-export function judgeBrokenMount({
+export function evaluateBrokenMount({
   probe,
   brokenForMs,
   unexplainedForMs,
   patience,
-}: MountTrouble): MountVerdict {
+}: MountFailure): MountDecision {
   if (probe === "disconnected") return { state: "MountFailed", replace: true };
   if (unexplainedForMs >= OWN_FAULT_MS * patience)
     return {

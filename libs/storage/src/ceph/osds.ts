@@ -8,7 +8,7 @@ import type { CephSnapshot } from "./output.ts";
  * - retire: its node leaves or is revoked. The cluster may keep fewer replicas afterwards.
  * - ignore: its node is not among the members.
  */
-export type OsdFate = "keep" | "replace" | "retire" | "ignore";
+export type OsdDisposition = "keep" | "replace" | "retire" | "ignore";
 
 export interface OsdView {
   readonly id: number;
@@ -18,7 +18,7 @@ export interface OsdView {
   readonly in: boolean;
   readonly hasStarted: boolean;
   readonly bytes: number;
-  readonly fate: OsdFate;
+  readonly fate: OsdDisposition;
 }
 
 /** Joins Ceph's OSDs with the members: by UUID, or else by the host under which the OSD placed itself. */
@@ -47,7 +47,7 @@ export function viewOsds(
   });
 }
 
-function dispositionOf(member: StorageMember | undefined, uuid: string, up: boolean): OsdFate {
+function dispositionOf(member: StorageMember | undefined, uuid: string, up: boolean): OsdDisposition {
   if (member === undefined) return "ignore";
   if (member.state === "dead") return "replace";
   if (member.state !== "active") return "retire";

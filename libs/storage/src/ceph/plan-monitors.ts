@@ -4,7 +4,7 @@ import { cephCommand, type CephCommand, type CephSnapshot, type MonDump, type Mo
 /** A monitor may join before the leader has received the desired state that lists it. */
 export const SURPLUS_MONITOR_GRACE_MS = 60_000;
 /** How long a joining monitor waits for those before it in the list. */
-export const JOIN_TURN_MS = 30_000;
+export const JOIN_SLOT_MS = 30_000;
 
 /**
  * Removes at most one monitor, and none that the quorum needs.
@@ -35,9 +35,9 @@ export function planMonitors(
 }
 
 /** Monitors join one at a time, in the order of the list, but do not wait long for a node that is down. */
-export function isTurnToJoin(desired: StorageNodeSpec, map: MonDump, waitedMs: number): boolean {
+export function mayJoinNow(desired: StorageNodeSpec, map: MonDump, waitedMs: number): boolean {
   const missing = desired.monitors.filter(({ name }) => !map.mons.some((monitor) => monitor.name === name));
-  return missing.findIndex(({ name }) => name === desired.node.name) <= 0 || waitedMs >= JOIN_TURN_MS;
+  return missing.findIndex(({ name }) => name === desired.node.name) <= 0 || waitedMs >= JOIN_SLOT_MS;
 }
 
 /**

@@ -16,7 +16,7 @@ function countNodes(osds: readonly OsdView[]): number {
 }
 
 /** Grows with the nodes that run an OSD, and shrinks only when nodes leave: a failure never lowers the goal. */
-export function copiesFor(osds: readonly OsdView[], current: number): number {
+export function replicasFor(osds: readonly OsdView[], current: number): number {
   const running = countNodes(osds.filter((osd) => osd.up && !isOutgoing(osd)));
   if (running === 0) return current;
   const remaining = countNodes(osds.filter((osd) => osd.hasStarted && osd.fate !== "retire"));
@@ -64,7 +64,7 @@ function planPool(ceph: CephSnapshot, osds: readonly OsdView[], name: string, pg
   const set = (setting: string, value: number, more = {}): CephCommand =>
     cephCommand("osd pool set", { pool: name, var: setting, val: String(value), ...more });
   const pool = ceph.osdMap.pools.find(({ pool_name }) => pool_name === name);
-  const size = copiesFor(osds, pool?.size ?? 1);
+  const size = replicasFor(osds, pool?.size ?? 1);
   if (pool === undefined)
     return [cephCommand("osd pool create", { pool: name, pg_num: pgs, pgp_num: pgs, size })];
   if (pool.size !== size) return [set("size", size, { yes_i_really_mean_it: size === 1 })];

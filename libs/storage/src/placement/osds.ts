@@ -6,7 +6,7 @@ import { byPreference, canStore, isSmall } from "./node.ts";
 import { osdOf, type Observations } from "./observations.ts";
 import { isStoring } from "./state.ts";
 
-export const COPIES = 3;
+export const REPLICAS = 3;
 /** More OSDs would take memory from more nodes, and make it likelier that two are off at once. */
 export const MAX_OSDS = 12;
 
@@ -66,7 +66,7 @@ function grow(members: Members, { seen, fsid, rng }: Context): Members {
     .filter((node) => free.has(node.name) && canStore(node, fsid))
     .toSorted(byPreference)) {
     const isWorthAdding = count < MAX_OSDS && !isSmall(node) && seen.hasLasted("up", node.name);
-    if (count >= COPIES && !isWorthAdding) continue;
+    if (count >= REPLICAS && !isWorthAdding) continue;
     chosen.add(node.name);
     count += 1;
   }
@@ -82,8 +82,8 @@ function startRemovals(members: Members, { seen, cluster }: Context): Members {
   const running = staying.filter((member) => osdOf(cluster, member)?.up).length;
   // Without three other OSDs there is nowhere to copy to, and a node that returns catches up fastest as it is.
   // When most are down, the cause is a shared one, such as a circuit, and the rest could not hold the data.
-  const canReplace = running >= COPIES && running * 2 >= staying.length;
-  const canRelease = running > 0 && running >= Math.min(COPIES, staying.length);
+  const canReplace = running >= REPLICAS && running * 2 >= staying.length;
+  const canRelease = running > 0 && running >= Math.min(REPLICAS, staying.length);
   return members.map((member) => {
     if (!isStoring(member)) return member;
     const node = seen.node(member.name);

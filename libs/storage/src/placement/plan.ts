@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Rng } from "@cluster-os/std";
 import { addClients, withdrawDeleted, withdrawRevoked } from "./clients.ts";
 import { eventsBetween } from "./events.ts";
-import { isFoundingAbandoned, planFounding } from "./found.ts";
+import { isCreationAbandoned, planCreation } from "./create.ts";
 import { planMonitors } from "./monitors.ts";
 import { observe, type Observations } from "./observations.ts";
 import { planOsds } from "./osds.ts";
@@ -18,7 +18,7 @@ export function planPlacement(input: PlacementInput, rng: Rng): Placement {
 
 function decide(seen: Observations, rng: Rng): Decision {
   const { state, spec } = seen;
-  if (!state) return spec.disabled ? { state } : withClients(planFounding(seen, rng), seen, rng);
+  if (!state) return spec.disabled ? { state } : withClients(planCreation(seen, rng), seen, rng);
   const recovered = recoverNewerState(state, seen);
   if (recovered) return recovered;
   const ahead = nodesAhead(state, seen.nodes);
@@ -27,8 +27,8 @@ function decide(seen: Observations, rng: Rng): Decision {
     const message = `${listNames(ahead)} know a newer membership than the API; waiting for a monitor to return it`;
     return { state, recoverFrom: monitors.map(({ name }) => name), wait: { reason: "Recovering", message } };
   }
-  if (!spec.disabled && isFoundingAbandoned(state, seen))
-    return withClients(planFounding(seen, rng), seen, rng);
+  if (!spec.disabled && isCreationAbandoned(state, seen))
+    return withClients(planCreation(seen, rng), seen, rng);
   const next = evolve(state, seen, rng);
   if (ahead.length === 0 && isDeepStrictEqual(next, state)) return { state };
   // Here a node that is ahead has a revision that never reached Ceph's leader, so nothing was done for it.

@@ -61,8 +61,8 @@ describe("a node's own decisions", () => {
   it("joins the monitors one at a time, but does not wait forever", () => {
     const map = healthy().monitors;
     const as = (n: number) => ({ ...desired(undefined, [1, 4, 5]), node: peer(n) });
-    expect([4, 5].map((n) => ceph.isTurnToJoin(as(n), map, 0))).to.deep.equal([true, false]);
-    expect(ceph.isTurnToJoin(as(5), map, ceph.JOIN_TURN_MS)).to.equal(true);
+    expect([4, 5].map((n) => ceph.mayJoinNow(as(n), map, 0))).to.deep.equal([true, false]);
+    expect(ceph.mayJoinNow(as(5), map, ceph.JOIN_SLOT_MS)).to.equal(true);
   });
 
   it("distinguishes a removed monitor from one that is joining", () => {
@@ -82,7 +82,7 @@ describe("a node's own decisions", () => {
       brokenForMs: number,
       unexplainedForMs: number,
     ): unknown[] =>
-      Object.values(ceph.judgeBrokenMount({ probe, brokenForMs, unexplainedForMs, patience: 1 }));
+      Object.values(ceph.evaluateBrokenMount({ probe, brokenForMs, unexplainedForMs, patience: 1 }));
     expect(evaluate("hanging", 5_000, 5_000)).to.deep.equal([undefined, false]);
     expect(evaluate("hanging", 3_600_000, 0)).to.deep.equal(["Unavailable", false]);
     expect(evaluate("error", 3_600_000, 0)).to.deep.equal(["Unavailable", false]);

@@ -1,4 +1,5 @@
 /** The drivers for chrony on a real host. */
-export { ChronyOfHost } from "./chrony-of-host.ts";
+export { HostChrony } from "./host-chrony.ts";
 export { canSetClock } from "./can-set-clock.ts";
 export { readTracking } from "./read-tracking.ts";
+export * from "./deprecated.ts";

@@ -11,7 +11,7 @@ export interface JoinKeyRotationOptions {
   /** IDs of the keys that currently admit a host without approval. */
   readonly acceptedIds: () => readonly string[];
   /** The active key as this node knows it; undefined before the first rotation. */
-  readonly inForce: () => JoinKeyDecision | undefined;
+  readonly activeKey: () => JoinKeyDecision | undefined;
   /** Signs the record and gossips it. */
   readonly publish: (decision: JoinKeyDecision) => Promise<void>;
 }
@@ -26,7 +26,7 @@ export class JoinKeyRotation {
 
   /** Generates and publishes a new key, at an administrator's request. */
   async rotate(wallTime: number): Promise<JoinKeyDecision> {
-    const { kube, rng, acceptedIds, inForce: activeKey } = this.#options;
+    const { kube, rng, acceptedIds, activeKey } = this.#options;
     // An etcd that was restored from a snapshot may be behind the members.
     const newest = (await this.#unpublished()) ?? activeKey();
     const before = newest ? [...newest.retired, joinKeyId(newest.key)] : [];
@@ -52,7 +52,7 @@ export class JoinKeyRotation {
   /** Returns the newest stored key if it is not active yet. */
   async #unpublished(): Promise<JoinKeyDecision | undefined> {
     const newest = (await this.list()).at(-1);
-    return newest && newest.sequence > (this.#options.inForce()?.sequence ?? 0) ? newest : undefined;
+    return newest && newest.sequence > (this.#options.activeKey()?.sequence ?? 0) ? newest : undefined;
   }
 
   /** Lists all keys, oldest first. */

@@ -21,7 +21,7 @@ export interface AuditNote {
 }
 
 /** Records a node's granted request in the audit log. Idempotent, and never throws. */
-export type RecordAct = (event: AuditEvent, requestedBy: NodeId) => Promise<void>;
+export type RecordAuditEvent = (event: AuditEvent, requestedBy: NodeId) => Promise<void>;
 
 export interface AuditLogOptions {
   readonly kube: KubeClient;
@@ -66,7 +66,7 @@ export class AuditLog {
   }
 
   /** Appends, in order, the events that are not in the log yet. */
-  async keep(notes: readonly AuditNote[]): Promise<void> {
+  async appendMissing(notes: readonly AuditNote[]): Promise<void> {
     if (!this.#entries) await this.#read();
     for (const note of notes) {
       while (!this.#subjects.has(auditSubject(note.event))) {

@@ -10,7 +10,7 @@ import type { NodeId } from "@cluster-os/identity";
 import type { AuditNote } from "./log.ts";
 
 /** All known decisions about members and keys. */
-export interface Decided {
+export interface Decisions {
   readonly genesis: Pick<GenesisPayload, "createdAt" | "founders" | "servers">;
   readonly admissions: readonly AdmissionPayload[];
   readonly revocations: readonly Revocation[];
@@ -21,7 +21,7 @@ export interface Decided {
 const BY = "a server";
 
 /** Converts the decisions to audit events, in chronological order. */
-export function auditNotes(decisions: Decided): readonly AuditNote[] {
+export function auditNotes(decisions: Decisions): readonly AuditNote[] {
   const { createdAt, founders, servers } = decisions.genesis;
   const creation: AuditNote = {
     event: { kind: "genesis", founders: founders.map(({ nodeId }) => nodeId), servers: [...servers] },

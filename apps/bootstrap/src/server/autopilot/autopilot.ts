@@ -13,7 +13,7 @@ import type { Retiring } from "@cluster-os/api";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { Distribution, EtcdMemberStatus } from "@cluster-os/kubernetes";
 import type { Clock, Instant, Logger } from "@cluster-os/std";
-import type { AutopilotAct } from "./events.ts";
+import type { AutopilotChange } from "./events.ts";
 import { outdatedNodes } from "../outdated.ts";
 import type { Roles } from "./roles-object.ts";
 
@@ -28,7 +28,7 @@ export interface AutopilotOptions {
   /** A reason to change nothing, besides an administrator's pause. */
   readonly hold?: () => string | undefined;
   /** Whether servers are placed by zone. */
-  readonly heedsZones: () => boolean;
+  readonly isZoneAware: () => boolean;
   /** Returns etcd's members with their node names; empty while etcd is unreachable. */
   readonly etcdMembers: (signal: AbortSignal) => Promise<readonly EtcdMemberStatus[]>;
   readonly nodes: () => AutopilotSnapshot["nodes"];
@@ -43,8 +43,8 @@ export interface AutopilotOptions {
     decidedAt: number;
   }) => Promise<void>;
   /** Removes a dead member. Returns false if it has recovered since it was observed. */
-  readonly bury: Distribution["bury"];
-  readonly tell: (act: AutopilotAct) => Promise<void>;
+  readonly removeDeadMember: Distribution["bury"];
+  readonly onChange: (act: AutopilotChange) => Promise<void>;
   /** Appends an event with this wall time to the audit log. Idempotent, and never throws. */
   readonly record: (event: AuditEvent, at: number) => Promise<void>;
   readonly clock: Clock;
@@ -105,7 +105,7 @@ export class Autopilot {
   }
 
   /** Returns the plan for the case that this node retires as a server; undefined until the first pass. */
-  considerRetirement(nodeId: NodeId, mayReduce: boolean): AutopilotPlan | undefined {
+  planRetirement(nodeId: NodeId, mayReduce: boolean): AutopilotPlan | undefined {
     const observed = this.#observed;
     if (!observed) return undefined;
     const nodes = observed.nodes.map((node) =>
@@ -167,7 +167,7 @@ export class Autopilot {
     store: RolesStore,
     now: Instant,
   ): Promise<AutopilotSnapshot["nodes"]> {
-    if (!this.#options.heedsZones()) return nodes;
+    if (!this.#options.isZoneAware()) return nodes;
     if (this.#zones === undefined || now - this.#zones.at >= (store.listEveryMs ?? LIST_EVERY_MS))
       this.#zones = { at: now, byName: await store.zones() };
     const { byName } = this.#zones;
@@ -248,7 +248,7 @@ export class Autopilot {
     { action, reason }: AutopilotPlan,
     signal: AbortSignal,
   ): Promise<void> {
-    const { clock, publish, tell: onChange, logger } = this.#options;
+    const { clock, publish, onChange, logger } = this.#options;
     const act = describeAction(action);
     if (action.kind === "bury") {
       logger.warn("autopilot is changing the control plane", { act, reason });
@@ -285,7 +285,7 @@ export class Autopilot {
     nodeId: NodeId,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const { bury: removeDeadMember, record, clock, logger } = this.#options;
+    const { removeDeadMember, record, clock, logger } = this.#options;
     const name = nodeName(nodeId);
     const memberId = this.#members.find((member) => member.name === name)?.id;
     const { epoch } = await store.read();

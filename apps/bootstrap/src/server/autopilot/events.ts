@@ -1,9 +1,9 @@
 import type { AutopilotAction } from "@cluster-os/election";
 import { nodeName } from "@cluster-os/identity";
-import type { NodeAct } from "../node-events.ts";
+import type { NodeEvent } from "../node-events.ts";
 
 /** A change that autopilot has made, to be reported as Events. */
-export interface AutopilotAct {
+export interface AutopilotChange {
   readonly action: AutopilotAction;
   readonly reason: string;
   /** The roles epoch after the change. */
@@ -15,7 +15,7 @@ export function eventsOf({
   action,
   reason,
   epoch,
-}: AutopilotAct): readonly { readonly node: string; readonly act: NodeAct }[] {
+}: AutopilotChange): readonly { readonly node: string; readonly act: NodeEvent }[] {
   const event = (node: string, type: "Normal" | "Warning", what: string, note: string) => ({
     node,
     act: { kind: "role", type, reason: what, note: `${note}: ${reason} (roles epoch ${epoch})` } as const,

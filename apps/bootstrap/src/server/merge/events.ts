@@ -1,14 +1,14 @@
-import type { MergerVerdict } from "./merger.ts";
+import type { MergeStatus } from "./controller.ts";
 
 /** A description of the merge status, for an Event and for the OnlyCluster condition. */
-export interface MergerWords {
+export interface MergeDescription {
   readonly reason: string;
   readonly message: string;
   /** Whether an administrator has to intervene. */
   readonly isWarning?: boolean;
 }
 
-export function describeMerger(status: MergerVerdict): MergerWords {
+export function describeMergeStatus(status: MergeStatus): MergeDescription {
   switch (status.kind) {
     case "alone":
       return { reason: "NoOther", message: "" };

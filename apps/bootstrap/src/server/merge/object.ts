@@ -1,6 +1,6 @@
 import { MergerDecision } from "@cluster-os/admission";
 import {
-  GIVEN_UP_ANNOTATION,
+  ABANDONED_ANNOTATION,
   MANAGED_BY,
   MERGER_FROZEN_LABEL,
   MERGER_OBJECT,
@@ -12,14 +12,14 @@ import { createOnce } from "../kube.ts";
 const NAME = { name: MERGER_OBJECT, namespace: NAMESPACE };
 
 /** This cluster's merge decision, as stored in etcd. */
-export interface StoredMerger {
+export interface StoredMergeState {
   readonly decision: MergerDecision | undefined;
   /** Whether an administrator has requested to dissolve this cluster and discard its contents. */
-  readonly isGivenUp: boolean;
+  readonly isDissolveRequested: boolean;
 }
 
 /** The ConfigMap that stores the merge decision. Every write is conditional on the resource version that was read. */
-export class MergerObject {
+export class MergeStateObject {
   readonly #kube: KubeClient;
   #read: ConfigMap | undefined;
 
@@ -28,7 +28,7 @@ export class MergerObject {
   }
 
   /** Reads the merge state. Creates the object if it does not exist. */
-  async read(): Promise<StoredMerger> {
+  async read(): Promise<StoredMergeState> {
     let found = await this.#kube.find(RESOURCES.configMap, NAME);
     if (!found) {
       await createOnce(this.#kube, toObject(undefined, {}));
@@ -38,7 +38,7 @@ export class MergerObject {
     this.#read = found;
     return {
       decision: MergerDecision.safeParse(found.data).data,
-      isGivenUp: found.metadata.annotations?.[GIVEN_UP_ANNOTATION] !== undefined,
+      isDissolveRequested: found.metadata.annotations?.[ABANDONED_ANNOTATION] !== undefined,
     };
   }
 
@@ -62,7 +62,7 @@ function toObject(
   { labels = {}, annotations = {}, ...metadata }: Partial<ConfigMap["metadata"]>,
 ): ConfigMap {
   const { [MERGER_FROZEN_LABEL]: _label, ...others } = labels;
-  const { [GIVEN_UP_ANNOTATION]: _request, ...otherAnnotations } = annotations;
+  const { [ABANDONED_ANNOTATION]: _request, ...otherAnnotations } = annotations;
   const isFrozen = decision?.kind === "yields" || decision?.kind === "dissolved";
   return {
     apiVersion: "v1",

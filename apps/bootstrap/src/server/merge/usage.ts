@@ -37,7 +37,7 @@ interface ResourceList {
 }
 
 /** Describes user data in this cluster, or returns undefined if it is unused. Needs the administrator's kubeconfig. */
-export async function lookForUse(kube: KubeClient): Promise<string | undefined> {
+export async function detectUsage(kube: KubeClient): Promise<string | undefined> {
   const ofFeatures = await listFeatureObjects(kube);
   const featureUse = findUse(ofFeatures) ?? (await detectChangedPassword(kube, ofFeatures));
   if (featureUse !== undefined) return featureUse;

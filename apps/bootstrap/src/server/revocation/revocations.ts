@@ -17,16 +17,16 @@ import type { View } from "../../view.ts";
 import { CLUSTER_NODES, createOnce } from "../kube.ts";
 import type { NodeEvents } from "../node-events.ts";
 import { isVoteNeeded, planRevocation } from "./plan.ts";
-import { removeTraces } from "./traces.ts";
+import { deleteNodeObjects } from "./cleanup.ts";
 
 export interface RevocationsOptions {
   readonly kube: KubeClient;
   readonly view: Pick<View, "roster" | "isServer" | "isRevoked" | "revocations" | "joinKeyIds">;
   readonly self: NodeId;
-  readonly events: Pick<NodeEvents, "tell">;
+  readonly events: Pick<NodeEvents, "emit">;
   readonly etcdMembers: () => Promise<readonly EtcdMemberStatus[]>;
   /** Whether a node may ever have been a server. Autopilot has replaced a stolen server by the time the theft is noticed. */
-  readonly mayHaveServed: (nodeId: NodeId) => Promise<boolean>;
+  readonly mayHaveBeenServer: (nodeId: NodeId) => Promise<boolean>;
   /** Signs the record and gossips it. */
   readonly revoke: (decision: RevocationDecision) => Promise<void>;
   /** Removes a node from etcd and Kubernetes. Idempotent. */
@@ -136,7 +136,7 @@ export class Revocations {
     const etcdMembers = isServer ? await this.#options.etcdMembers() : [];
     const rejection = planRevocation({ name, isServer, etcdMembers });
     if (rejection !== undefined) throw new PeerApiError(409, rejection);
-    const wasServer = isServer || (await this.#options.mayHaveServed(nodeId));
+    const wasServer = isServer || (await this.#options.mayHaveBeenServer(nodeId));
     const revocation: Revocation = {
       nodeName: name,
       nodeId,
@@ -179,7 +179,7 @@ export class Revocations {
       if (this.#rejections.get(name) === message) return;
       this.#rejections.set(name, message);
       logger.warn("could not revoke the node", { node: name, reason: message });
-      await events.tell(name, { kind: "not-revoked", reason: message });
+      await events.emit(name, { kind: "not-revoked", reason: message });
     }
   }
 
@@ -198,8 +198,8 @@ export class Revocations {
   async #clean({ nodeName: name, nodeId }: Revocation, nowIso: string): Promise<void> {
     const { kube, self, events, removeMember, logger } = this.#options;
     if (this.#cleaned.has(name) || nodeId === self) return;
-    await events.tell(name, { kind: "revoked" });
-    await removeTraces({ kube, name, removeMember, nowIso });
+    await events.emit(name, { kind: "revoked" });
+    await deleteNodeObjects({ kube, name, removeMember, nowIso });
     logger.info("deleted the revoked node's Kubernetes objects", { node: name });
     this.#cleaned.add(name);
   }

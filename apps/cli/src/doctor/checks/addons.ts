@@ -1,12 +1,12 @@
 import { ClusterConfigurationSpecSchema, findCondition, POLICIES_ENFORCED_CONDITION } from "@cluster-os/api";
 import { finding, type Finding } from "../catalogue.ts";
-import type { MachineFacts } from "../facts.ts";
+import type { HostFacts } from "../facts.ts";
 
 /** How long the policy controller may take to start on a new node. */
 const START_MS = 300_000;
 
 /** For an upgraded cluster whose administrator has not chosen yet. */
-export function adviseAddons({ configuration }: Pick<MachineFacts, "configuration">): readonly Finding[] {
+export function adviseAddons({ configuration }: Pick<HostFacts, "configuration">): readonly Finding[] {
   const spec = ClusterConfigurationSpecSchema.safeParse(configuration?.spec).data;
   if (!spec) return [];
   return [
@@ -18,7 +18,7 @@ export function adviseAddons({ configuration }: Pick<MachineFacts, "configuratio
 export function checkNetworkPolicies({
   configuration,
   nowMs,
-}: Pick<MachineFacts, "configuration" | "nowMs">): readonly Finding[] {
+}: Pick<HostFacts, "configuration" | "nowMs">): readonly Finding[] {
   const condition = findCondition(configuration?.status?.conditions, POLICIES_ENFORCED_CONDITION);
   if (condition?.reason !== "ControllerUnavailable") return [];
   if (nowMs - Date.parse(condition.lastTransitionTime) < START_MS) return [];

@@ -1,6 +1,6 @@
-import { describeOffset, judgeClock, LARGEST_SKEW_MS } from "@cluster-os/time";
+import { describeOffset, evaluateClock, LARGEST_SKEW_MS } from "@cluster-os/time";
 import { finding, type Finding } from "../catalogue.ts";
-import type { MachineFacts } from "../facts.ts";
+import type { HostFacts } from "../facts.ts";
 
 /** Smaller offsets are not reported, because the measurement itself takes up to about a second. */
 const MIN_REPORTED_OFFSET_MS = 2_000;
@@ -9,7 +9,7 @@ const MIN_REPORTED_OFFSET_MS = 2_000;
  * Checks the offset from the servers' clocks first, because that is what causes failures, and then chrony's
  * own status.
  */
-export function checkClock({ status, clock }: MachineFacts): readonly Finding[] {
+export function checkClock({ status, clock }: HostFacts): readonly Finding[] {
   const off = (status?.clockOffsets ?? []).filter(
     ({ offsetMs }) => Math.abs(offsetMs) > MIN_REPORTED_OFFSET_MS,
   );
@@ -28,7 +28,7 @@ export function checkClock({ status, clock }: MachineFacts): readonly Finding[] 
   }
   // A node without a cluster may have no time source to follow.
   if (!clock || status?.clusterId === undefined) return [];
-  const condition = judgeClock(clock);
+  const condition = evaluateClock(clock);
   return condition.status === "True"
     ? []
     : [

@@ -1,6 +1,6 @@
 import type { Packet } from "@cluster-os/firewall";
 import { CATALOGUE, finding, type Finding } from "../catalogue.ts";
-import type { ConnectionFacts, MachineFacts } from "../facts.ts";
+import type { ConnectionFacts, HostFacts } from "../facts.ts";
 import { findBlockers, readChains, type Blocker } from "../firewall/blockers.ts";
 import {
   DEFAULT_PORTS,
@@ -22,7 +22,7 @@ interface Cause extends Blocker {
 }
 
 /** Reports connections that fail although the peer is up, and the rules on either node that explain it. */
-export function checkConnections(facts: MachineFacts, others: readonly MachineFacts[]): readonly Finding[] {
+export function checkConnections(facts: HostFacts, others: readonly HostFacts[]): readonly Finding[] {
   return (facts.connections ?? []).flatMap((connection) =>
     checkPeer(
       facts,
@@ -33,9 +33,9 @@ export function checkConnections(facts: MachineFacts, others: readonly MachineFa
 }
 
 function checkPeer(
-  facts: MachineFacts,
+  facts: HostFacts,
   { peer, probes, respondsOn }: ConnectionFacts,
-  remote: MachineFacts | undefined,
+  remote: HostFacts | undefined,
 ): readonly Finding[] {
   const { status, ports = DEFAULT_PORTS } = facts;
   if (!status || respondsOn.length === 0) return [];
@@ -89,7 +89,7 @@ function checkPeer(
 
 /** The chains of one node that drop or may drop its traffic with the named peer. */
 function causesOn(
-  facts: MachineFacts,
+  facts: HostFacts,
   peerName: string,
   flows: readonly Flow[],
   packetsOf: (flow: Flow, link: Link) => readonly Packet[],

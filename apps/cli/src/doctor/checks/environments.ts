@@ -1,8 +1,8 @@
 import { shortMessage } from "../../environments/view.ts";
 import { finding, type Finding } from "../catalogue.ts";
-import type { MachineFacts } from "../facts.ts";
+import type { HostFacts } from "../facts.ts";
 
-export function checkEnvironments({ environments }: MachineFacts): readonly Finding[] {
+export function checkEnvironments({ environments }: HostFacts): readonly Finding[] {
   const { report, all = [] } = environments ?? {};
   const ofNode = (report?.images ?? [])
     .filter(({ state }) => state === "Failed")

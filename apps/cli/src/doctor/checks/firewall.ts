@@ -1,7 +1,7 @@
 import type { NodeStatus } from "@cluster-os/api";
 import type { Packet } from "@cluster-os/firewall";
 import { finding, type Finding } from "../catalogue.ts";
-import type { MachineFacts } from "../facts.ts";
+import type { HostFacts } from "../facts.ts";
 import { findBlockers, readChains, type ForeignChain } from "../firewall/blockers.ts";
 import {
   DEFAULT_PORTS,
@@ -30,7 +30,7 @@ interface Needed {
  * Reports this node's foreign rules that drop incoming or forwarded cluster traffic. Rules that cannot be evaluated are
  * reported only while the node discovers no other node.
  */
-export function checkForeignFirewall(facts: MachineFacts): readonly Finding[] {
+export function checkForeignFirewall(facts: HostFacts): readonly Finding[] {
   const { status } = facts;
   const needed = [...neededOnLan(facts), ...neededFromPeers(facts)];
   const node = status?.name ?? "this node";
@@ -71,7 +71,7 @@ function receivesNoBeacons({ beaconsSent, silentForMs = Infinity }: NodeStatus["
 }
 
 /** What any new node sends over IPv6 link-local, before this one knows it. */
-function neededOnLan({ interfaces = [], ports = DEFAULT_PORTS }: MachineFacts): readonly Needed[] {
+function neededOnLan({ interfaces = [], ports = DEFAULT_PORTS }: HostFacts): readonly Needed[] {
   const flows = lanFlows(ports);
   const beacons = {
     ...flows.gossipUdp,
@@ -88,7 +88,7 @@ function neededOnLan({ interfaces = [], ports = DEFAULT_PORTS }: MachineFacts): 
     });
 }
 
-function neededFromPeers({ status, podGateway, ports = DEFAULT_PORTS }: MachineFacts): readonly Needed[] {
+function neededFromPeers({ status, podGateway, ports = DEFAULT_PORTS }: HostFacts): readonly Needed[] {
   if (!status?.mesh) return [];
   return status.mesh.peers.flatMap((peer) =>
     [...Object.values(lanFlows(ports)), ...MESH_FLOWS, POD_FLOW].flatMap((flow) => {

@@ -1,8 +1,8 @@
 import { FRONT_DOOR_READY_CONDITION } from "@cluster-os/api";
 import { finding, type Finding } from "../catalogue.ts";
-import type { MachineFacts } from "../facts.ts";
+import type { HostFacts } from "../facts.ts";
 
-export function checkJupyter({ jupyterHub, frontDoorProblems = [] }: MachineFacts): readonly Finding[] {
+export function checkJupyter({ jupyterHub, frontDoorProblems = [] }: HostFacts): readonly Finding[] {
   const ofHub = (jupyterHub?.status?.conditions ?? []).flatMap(({ type, status, reason, message }) => {
     // Drifted is the one condition that is healthy when False.
     if (status !== (type === "Drifted" ? "True" : "False")) return [];

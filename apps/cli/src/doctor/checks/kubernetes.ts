@@ -1,10 +1,10 @@
 import { finding, type Finding } from "../catalogue.ts";
-import type { CertificateFacts, MachineFacts } from "../facts.ts";
+import type { CertificateFacts, HostFacts } from "../facts.ts";
 
 const DAY_MS = 86_400_000;
 
 /** An unreachable API is not reported while bootstrap is still waiting to set up Kubernetes. */
-export function checkKubernetes({ status, cluster, api }: MachineFacts): readonly Finding[] {
+export function checkKubernetes({ status, cluster, api }: HostFacts): readonly Finding[] {
   const { voters } = cluster?.controlPlane ?? { voters: [] };
   const unhealthy = voters.filter(({ healthy }) => !healthy);
   const majority = Math.floor(voters.length / 2) + 1;
@@ -24,7 +24,7 @@ export function checkKubernetes({ status, cluster, api }: MachineFacts): readonl
   ];
 }
 
-export function checkCertificates({ certificates, nowMs }: MachineFacts): readonly Finding[] {
+export function checkCertificates({ certificates, nowMs }: HostFacts): readonly Finding[] {
   return (certificates ?? []).flatMap((certificate) => {
     const { path, validFrom, validTo } = certificate;
     if (nowMs < validFrom)

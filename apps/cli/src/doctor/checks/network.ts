@@ -1,6 +1,6 @@
 import { finding, type Finding } from "../catalogue.ts";
 import { explainNoDiscovery } from "./no-discovery.ts";
-import type { MachineFacts } from "../facts.ts";
+import type { HostFacts } from "../facts.ts";
 
 /**
  * This many beacons without a reply are not a coincidence. A node without a cluster sends them in ten
@@ -12,7 +12,7 @@ const BEACON_TIMEOUT_MS = 60_000;
 /** WireGuard expires a session three minutes after its handshake (REJECT_AFTER_TIME). */
 const SESSION_MS = 180_000;
 
-export function checkLinks({ interfaces }: MachineFacts): readonly Finding[] {
+export function checkLinks({ interfaces }: HostFacts): readonly Finding[] {
   if (!interfaces) return [];
   if (interfaces.length === 0)
     return [finding("no-interface", "this node has no network interface that can reach other nodes")];
@@ -28,7 +28,7 @@ export function checkLinks({ interfaces }: MachineFacts): readonly Finding[] {
   });
 }
 
-export function checkDiscovery(facts: MachineFacts): readonly Finding[] {
+export function checkDiscovery(facts: HostFacts): readonly Finding[] {
   const { status, interfaces } = facts;
   if (!status) return [];
   const { discovery, clusterId, members } = status;
@@ -64,12 +64,12 @@ export function checkDiscovery(facts: MachineFacts): readonly Finding[] {
   return findings;
 }
 
-export function checkMesh({ status, kernel }: MachineFacts): readonly Finding[] {
+export function checkMesh({ status, kernel }: HostFacts): readonly Finding[] {
   if (status?.mesh?.implementation !== "userspace" || kernel?.hasWireGuard !== true) return [];
   return [finding("mesh-in-program", "the mesh uses userspace WireGuard, although the kernel has WireGuard")];
 }
 
-export function checkPaths({ paths = [] }: MachineFacts): readonly Finding[] {
+export function checkPaths({ paths = [] }: HostFacts): readonly Finding[] {
   return paths
     .filter(({ carries }) => carries === "small")
     .map(({ peer, bytes }) =>
@@ -77,7 +77,7 @@ export function checkPaths({ paths = [] }: MachineFacts): readonly Finding[] {
     );
 }
 
-export function checkMembers({ status, nowMs }: MachineFacts): readonly Finding[] {
+export function checkMembers({ status, nowMs }: HostFacts): readonly Finding[] {
   if (!status) return [];
   const { failed } = status.members;
   const silent = (status.mesh?.peers ?? []).filter(

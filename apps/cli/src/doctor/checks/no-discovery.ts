@@ -1,18 +1,18 @@
 import { finding, type Finding } from "../catalogue.ts";
-import type { InterfaceFacts, MachineFacts } from "../facts.ts";
+import type { InterfaceFacts, HostFacts } from "../facts.ts";
 
 /**
  * Explains why a node sends beacons but discovers no other node. Returns the most likely cause, or the
  * symptom together with a possible cause. `on` lists the discovery interfaces.
  */
-export function explainNoDiscovery(facts: MachineFacts, on: string): readonly Finding[] {
+export function explainNoDiscovery(facts: HostFacts, on: string): readonly Finding[] {
   const isolation = clientIsolation(facts);
   const cause = wrongInterface(facts) ?? (isolation?.severity === "error" ? isolation : undefined);
   if (cause) return [cause];
   return [noNodeDiscovered(facts, on), ...(isolation ? [isolation] : [])];
 }
 
-function noNodeDiscovered({ status }: MachineFacts, on: string): Finding {
+function noNodeDiscovered({ status }: HostFacts, on: string): Finding {
   const sent = status?.discovery.beaconsSent ?? 0;
   return finding("nobody-heard", `${sent} beacons were sent on ${on}, and no other node was discovered`);
 }
@@ -21,7 +21,7 @@ function noNodeDiscovered({ status }: MachineFacts, on: string): Finding {
  * Detects that no host responds on the discovery interfaces while another interface has no link or is
  * disabled.
  */
-function wrongInterface(facts: MachineFacts): Finding | undefined {
+function wrongInterface(facts: HostFacts): Finding | undefined {
   const { interfaces = [], neighbours = [], status } = facts;
   const used = status?.discovery.interfaces ?? [];
   const hosts = neighbours.filter(({ answers, isRouter }) => answers && !isRouter);
@@ -40,7 +40,7 @@ function wrongInterface(facts: MachineFacts): Finding | undefined {
  * Detects an access point or switch port that lets clients reach only the router: the router responds, but no
  * other host does. On a wired network, a lone host looks the same unless another one was seen before.
  */
-function clientIsolation({ interfaces = [], neighbours = [], status }: MachineFacts): Finding | undefined {
+function clientIsolation({ interfaces = [], neighbours = [], status }: HostFacts): Finding | undefined {
   const used = status?.discovery.interfaces ?? [];
   for (const { name, isWireless } of interfaces.filter((one) => isLive(one) && used.includes(one.name))) {
     const there = neighbours.filter((one) => one.interface === name);

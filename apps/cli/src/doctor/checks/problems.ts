@@ -1,5 +1,5 @@
 import { finding, type Finding, type FindingKind } from "../catalogue.ts";
-import type { MachineFacts } from "../facts.ts";
+import type { HostFacts } from "../facts.ts";
 
 /** Maps the kinds of bootstrap's problems to findings. */
 const KINDS: Readonly<Record<string, FindingKind>> = {
@@ -16,7 +16,7 @@ const KINDS: Readonly<Record<string, FindingKind>> = {
   "address-plan-overlap": "address-plan-overlap",
 };
 
-export function checkProblems(facts: MachineFacts): readonly Finding[] {
+export function checkProblems(facts: HostFacts): readonly Finding[] {
   const { status, statusError } = facts;
   if (!status)
     return [

@@ -1,7 +1,7 @@
 import { finding, type Finding } from "../catalogue.ts";
-import type { MachineFacts } from "../facts.ts";
+import type { HostFacts } from "../facts.ts";
 
-export function checkSlurmHealth({ slurmHealth }: MachineFacts): readonly Finding[] {
+export function checkSlurmHealth({ slurmHealth }: HostFacts): readonly Finding[] {
   const { problems = [], drainReason, mpiProblem } = slurmHealth ?? {};
   const findings = problems.map((problem) => finding("slurm-node-unhealthy", problem));
   if (drainReason !== undefined && problems.length === 0)

@@ -1,8 +1,8 @@
 import { findCondition, type SharedFilesystemObject, type StorageNodeStatus } from "@cluster-os/api";
 import { finding, type Finding } from "../catalogue.ts";
-import type { MachineFacts } from "../facts.ts";
+import type { HostFacts } from "../facts.ts";
 
-export function checkStorage({ storage }: MachineFacts): readonly Finding[] {
+export function checkStorage({ storage }: HostFacts): readonly Finding[] {
   if (storage === undefined || storage.filesystem?.spec?.disabled === true) return [];
   const { report, filesystem } = storage;
   const ofFilesystem = checkFilesystem(filesystem);

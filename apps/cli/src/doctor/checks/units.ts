@@ -1,5 +1,5 @@
 import { finding, type Finding } from "../catalogue.ts";
-import type { MachineFacts, UnitFacts } from "../facts.ts";
+import type { HostFacts, UnitFacts } from "../facts.ts";
 
 /** The units to check, and the node state from which each must be running. */
 const NEEDED: Readonly<Record<string, "always" | "member" | "kubernetes" | "installed" | "when-failed">> = {
@@ -29,7 +29,7 @@ const REPLACED_BY_K3S: readonly string[] = ["containerd.service", "kubelet.servi
 
 export const UNITS: readonly string[] = Object.keys(NEEDED);
 
-export function checkUnits(facts: MachineFacts): readonly Finding[] {
+export function checkUnits(facts: HostFacts): readonly Finding[] {
   const units = facts.units ?? [];
   const hasK3s = units.some(({ name, isLoaded }) => name === "k3s.service" && isLoaded);
   return units
@@ -47,7 +47,7 @@ export function checkUnits(facts: MachineFacts): readonly Finding[] {
     });
 }
 
-function isNeeded({ name, activeState, subState, isLoaded }: UnitFacts, { status }: MachineFacts): boolean {
+function isNeeded({ name, activeState, subState, isLoaded }: UnitFacts, { status }: HostFacts): boolean {
   if (activeState === "failed" || subState === "auto-restart") return true;
   switch (NEEDED[name]) {
     case "always":

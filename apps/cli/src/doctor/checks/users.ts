@@ -1,7 +1,7 @@
 import { finding, type Finding } from "../catalogue.ts";
-import type { MachineFacts } from "../facts.ts";
+import type { HostFacts } from "../facts.ts";
 
-export function checkAccounts({ accountProblems = [] }: MachineFacts): readonly Finding[] {
+export function checkAccounts({ accountProblems = [] }: HostFacts): readonly Finding[] {
   return accountProblems.map(({ node, user, message }) =>
     finding(
       "account-problem",

@@ -1,6 +1,6 @@
 /** Finds the foreign firewall chains that drop a packet. */
-import { judge, type Packet } from "@cluster-os/firewall";
-import type { MachineFacts } from "../facts.ts";
+import { evaluateRuleset, type Packet } from "@cluster-os/firewall";
+import type { HostFacts } from "../facts.ts";
 import { translateIptables, type Entry } from "./iptables.ts";
 
 /** A base chain that neither Cluster-OS nor Kubernetes manages. */
@@ -29,7 +29,7 @@ const OWN_CHAIN = /^(KUBE|CNI)-/;
 export function readChains({
   packetFilter,
   iptables = [],
-}: Pick<MachineFacts, "packetFilter" | "iptables">): readonly ForeignChain[] {
+}: Pick<HostFacts, "packetFilter" | "iptables">): readonly ForeignChain[] {
   const { nftables = [] } = JSON.parse(packetFilter ?? "{}") as { nftables?: readonly Entry[] };
   const translated = iptables.flatMap(({ program, rules }) =>
     chainsOf(translateIptables(rules, program.startsWith("ip6") ? "ip6" : "ip"), program),
@@ -50,7 +50,7 @@ export function findBlockers(
     .flatMap((chain) => {
       const verdicts = packets
         .filter(({ hook }) => hook === chain.hook)
-        .map((packet) => judge(chain.ruleset, packet).judgement);
+        .map((packet) => evaluateRuleset(chain.ruleset, packet).judgement);
       return verdicts.every((verdict) => verdict === "accept")
         ? []
         : [{ chain, isCertain: verdicts.includes("drop") }];

@@ -1,12 +1,12 @@
 import type { NodeStatus } from "@cluster-os/api";
 import type { Machine } from "../../machines.ts";
-import type { IptablesFacts, MachineFacts } from "../facts.ts";
+import type { IptablesFacts, HostFacts } from "../facts.ts";
 import { readFrom } from "../read.ts";
 import { findBlockers, readChains } from "./blockers.ts";
 import { tryConnections, tryFromPod } from "./connections.ts";
 import { DEFAULT_PORTS, forwarded, linkTo, POD_BRIDGE, type LanPorts } from "./flows.ts";
 
-type FirewallFacts = Pick<MachineFacts, "packetFilter" | "iptables" | "ports" | "connections" | "podGateway">;
+type FirewallFacts = Pick<HostFacts, "packetFilter" | "iptables" | "ports" | "connections" | "podGateway">;
 
 /** Reads a node's packet filters and tries connections from it to its peers. */
 export async function gatherFirewall(

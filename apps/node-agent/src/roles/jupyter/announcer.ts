@@ -2,7 +2,7 @@ import { FRONT_DOOR_HOST, MDNS_UNIT, type FrontDoorSpec, type JupyterNodeStatus 
 import { describeError, type Instant } from "@cluster-os/std";
 import type { RoleContext } from "../role.ts";
 import { AVAHI_CONFIG, AVAHI_CONFIG_FILE, avahiState } from "./avahi.ts";
-import { isElected, nextOutcome, shouldAnnounce, type Ballot, type Outcome } from "./election.ts";
+import { isElected, nextOutcome, shouldAnnounce, type ElectionInput, type Outcome } from "./election.ts";
 import type { JupyterHost } from "./host.ts";
 
 /** The election detects failures itself: gossip is too slow, and does not know whether a front door works. */
@@ -66,33 +66,36 @@ export class Announcer {
     if (spec && shouldAnnounce(this.#outcome, isRunning, clock.now(), timeoutScale))
       return isRunning ? this.#check(signal) : this.#start(FAILED, signal);
     if (isRunning) {
-      await this.#host.actUnit("stop", MDNS_UNIT, signal);
+      await this.#host.controlUnit("stop", MDNS_UNIT, signal);
       logger.info("stopped announcing the name", { name: FRONT_DOOR_HOST });
     }
     this.#status = {};
     this.#startedAt = -Infinity;
   }
 
-  async #probeCandidates({ announcers, backend }: FrontDoorSpec, signal: AbortSignal): Promise<Ballot> {
+  async #probeCandidates(
+    { announcers, backend }: FrontDoorSpec,
+    signal: AbortSignal,
+  ): Promise<ElectionInput> {
     const self = (this.#name ??= (await this.#context.self(signal)).name);
     const candidates = announcers.map(({ name }) => name);
-    if (!candidates.includes(self)) return { self, candidates, answering: [], reachesProxy: false };
+    if (!candidates.includes(self)) return { self, candidates, reachable: [], reachesProxy: false };
     const timeoutMs = PROBE_TIMEOUT_MS * this.#context.timeoutScale;
     const others = announcers.filter(({ name }) => name !== self);
     // If the first of the others responds, the rest cannot change the outcome.
     const [first] = others;
-    if (first && (await this.#host.answers(first.address, 443, QUICK_PROBE_TIMEOUT_MS)))
-      return { self, candidates, answering: [first.name], reachesProxy: false };
+    if (first && (await this.#host.canConnect(first.address, 443, QUICK_PROBE_TIMEOUT_MS)))
+      return { self, candidates, reachable: [first.name], reachesProxy: false };
     const results = await Promise.all(
-      others.map(({ address }) => this.#host.answers(address, 443, timeoutMs)),
+      others.map(({ address }) => this.#host.canConnect(address, 443, timeoutMs)),
     );
     const reachable = others.filter((_, index) => results[index]).map(({ name }) => name);
     const isAlone = others.length > 0 && reachable.length === 0;
     const reachesProxy =
       isAlone &&
       backend !== undefined &&
-      (await this.#host.answers(backend.address, backend.port, timeoutMs));
-    return { self, candidates, answering: reachable, reachesProxy };
+      (await this.#host.canConnect(backend.address, backend.port, timeoutMs));
+    return { self, candidates, reachable, reachesProxy };
   }
 
   async #check(signal: AbortSignal): Promise<void> {
@@ -113,7 +116,7 @@ export class Announcer {
     this.#checkedAt = -Infinity;
     await this.#host.write(AVAHI_CONFIG_FILE, AVAHI_CONFIG);
     try {
-      await this.#host.actUnit("restart", MDNS_UNIT, signal);
+      await this.#host.controlUnit("restart", MDNS_UNIT, signal);
       logger.info("probing for the name", { name: FRONT_DOOR_HOST });
     } catch (error) {
       signal.throwIfAborted();

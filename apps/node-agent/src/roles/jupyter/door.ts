@@ -61,7 +61,7 @@ export class Door {
     // The firewall closes before another process can take the port.
     if (plan.action === "close" || plan.action === "start") await host.remove(RUNNING);
     if (plan.action === "close") {
-      if (unit === "active" || unit === "activating") await host.actUnit("stop", FRONT_DOOR_UNIT, signal);
+      if (unit === "active" || unit === "activating") await host.controlUnit("stop", FRONT_DOOR_UNIT, signal);
       for (const name of HAPROXY_FILES) await host.remove(name);
     }
     if (plan.action === "start" || plan.action === "reload") {
@@ -72,7 +72,7 @@ export class Door {
       if (waitMs > 0) return waitMs;
       for (const [name, content] of plan.files) await host.write(name, content);
       try {
-        await host.actUnit(plan.action, FRONT_DOOR_UNIT, signal);
+        await host.controlUnit(plan.action, FRONT_DOOR_UNIT, signal);
       } catch (error) {
         signal.throwIfAborted();
         this.#failure = { digest, at: this.#context.clock.now() };

@@ -5,17 +5,17 @@ import type { Instant } from "@cluster-os/std";
 const TAKE_OVER_MS = 10_000;
 const YIELD_MS = 4000;
 
-export interface Ballot {
+export interface ElectionInput {
   readonly self: string;
   /** In order of precedence. Empty if this node's front door is closed. */
   readonly candidates: readonly string[];
   /** The other candidates whose front doors respond. */
-  readonly answering: readonly string[];
+  readonly reachable: readonly string[];
   readonly reachesProxy: boolean;
 }
 
 /** The first candidate that responds is elected, unless it is cut off from the rest of the cluster. */
-export function isElected({ self, candidates, answering: reachable, reachesProxy }: Ballot): boolean {
+export function isElected({ self, candidates, reachable, reachesProxy }: ElectionInput): boolean {
   const isCutOff = candidates.length > 1 && reachable.length === 0 && !reachesProxy;
   return !isCutOff && candidates.find((name) => name === self || reachable.includes(name)) === self;
 }

@@ -10,12 +10,16 @@ export interface JupyterHost {
   fileChanged(name: string): Trigger;
   unitState(unit: DoorUnit, signal: AbortSignal): Promise<UnitState>;
   /** Waits for the result, and rejects if it is a failure. */
-  actUnit(verb: "start" | "restart" | "reload" | "stop", unit: DoorUnit, signal: AbortSignal): Promise<void>;
+  controlUnit(
+    verb: "start" | "restart" | "reload" | "stop",
+    unit: DoorUnit,
+    signal: AbortSignal,
+  ): Promise<void>;
   /** The command line of a unit's main process. Empty if there is none. */
   processTitle(unit: DoorUnit, signal: AbortSignal): Promise<string>;
   listeningPorts(): Promise<readonly number[]>;
   /** Whether a TCP connection succeeds. */
-  answers(address: string, port: number, timeoutMs: number): Promise<boolean>;
+  canConnect(address: string, port: number, timeoutMs: number): Promise<boolean>;
   read(name: string): Promise<string | undefined>;
   /** Only root can read the file. */
   write(name: string, content: string): Promise<void>;

@@ -2,7 +2,7 @@ import { constants } from "node:os";
 import type { SlurmConfig } from "@cluster-os/api";
 import type { FencerStatus } from "@cluster-os/fencer";
 import { signerOf, type ConfigRecord } from "@cluster-os/slurm";
-import type { Standing } from "./state.ts";
+import type { ReplicaRole } from "./state.ts";
 
 /** Replaces the hash from the request to reload until slurmctld has confirmed it. */
 export const UNKNOWN = "unknown";
@@ -40,7 +40,7 @@ const FAILED_STARTS = 3;
 export function planConfig(
   observed: ConfigObserved & { readonly fencer?: FencerStatus | undefined },
   { hash, files }: SlurmConfig,
-  replicaRole: Standing,
+  replicaRole: ReplicaRole,
 ): readonly ConfigAction[] {
   const { fencer, configHash, isConfigTorn = false, configRecord: { ran, refused } = {} } = observed;
   const apply = { kind: "apply-config", config: { hash, files } } as const;
@@ -72,7 +72,7 @@ function isFailing(fencer: FencerStatus | undefined): boolean {
  * The result of a reload by the slurmctld with this process ID: it runs with the configuration, or exited because of it. Undefined
  * if it has not responded yet, or another process killed it.
  */
-export function judgeReload(
+export function reloadResult(
   pid: number,
   hasResponded: boolean,
   now: FencerStatus | undefined,

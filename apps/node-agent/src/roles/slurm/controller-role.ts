@@ -5,11 +5,11 @@ import { CHANGE_FIELD, describeError, type Clock, type Instant, type Logger } fr
 import type { ConfigAction } from "./configuration.ts";
 import { planController, type ControllerAction, type ControllerObserved } from "./controller.ts";
 import type { DatabaseAction } from "./database.ts";
-import { planState, standingIn, stateProblems, workLeft, type SlurmState } from "./state.ts";
+import { planState, replicaRoleIn, stateProblems, workLeft, type SlurmState } from "./state.ts";
 import {
   deadlineMs,
-  heldDeadlineMs,
-  lastingSeconds,
+  majorityDeadlineMs,
+  leaseDurationToWrite,
   renewalMs,
   RETURN_SECONDS,
   renewalScope,
@@ -21,12 +21,12 @@ import type { DesiredController, DesiredSlurm } from "./desired.ts";
 import type { SlurmKube, SlurmObjects } from "./objects.ts";
 
 /** What the controller role reads and changes on the node. */
-export interface ControllerMachine {
+export interface ControllerDriver {
   observeController(signal: AbortSignal): Promise<Omit<ControllerObserved, "state">>;
   /** The small part of that which each renewal needs. */
   observeFencing(signal: AbortSignal): Promise<Omit<FencingObserved, "state">>;
   /** Resolves with slurmctld's message if it rejected a configuration. */
-  actController(action: MachineAction, signal: AbortSignal): Promise<string | undefined>;
+  applyControllerAction(action: ControllerDriverAction, signal: AbortSignal): Promise<string | undefined>;
   extend(epoch: number, deadlineMs: number, signal: AbortSignal): Promise<FencerStatus>;
   /** False if the node is shutting down, or if that is unknown. */
   staysUp(signal: AbortSignal): Promise<boolean>;
@@ -34,7 +34,7 @@ export interface ControllerMachine {
   bootTimeMs(): number;
 }
 
-export type MachineAction = Extract<
+export type ControllerDriverAction = Extract<
   ControllerAction,
   {
     kind:
@@ -56,7 +56,7 @@ export interface Outcome {
 }
 
 export interface ControllerRoleOptions {
-  readonly machine: ControllerMachine;
+  readonly driver: ControllerDriver;
   readonly state: SlurmState;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -118,7 +118,7 @@ export class ControllerRole {
   }
 
   async observe(signal: AbortSignal): Promise<ControllerObserved> {
-    const { machine: driver, state } = this.#options;
+    const { driver, state } = this.#options;
     return { ...(await driver.observeController(signal)), state: state.observe() };
   }
 
@@ -165,13 +165,13 @@ export class ControllerRole {
       }
     }
     const isServing =
-      observed.fencer?.state === "running" && standingIn(lease?.epoch ?? 0, observed.state) === "leads";
+      observed.fencer?.state === "running" && replicaRoleIn(lease?.epoch ?? 0, observed.state) === "leads";
     return { problems, isSettled: actions.length === 0 && (!lease || isServing) };
   }
 
   /** Renews the controller's Lease if that is due, and extends slurmctld's deadline. */
   async renew(kube: SlurmKube, desired: DesiredController | undefined, signal: AbortSignal): Promise<void> {
-    const { machine: driver, clock } = this.#options;
+    const { driver, clock } = this.#options;
     const stalledMs = this.#stalledMs(desired);
     this.#desired = desired;
     this.#renewals.notify();
@@ -191,7 +191,7 @@ export class ControllerRole {
       requestedAtMs + lease.leaseSeconds * 1000,
       observed.fencer?.deadlineMs ?? 0,
     );
-    const durationSeconds = lastingSeconds(leaseSeconds, requestedAtMs, this.#lastsUntilMs);
+    const durationSeconds = leaseDurationToWrite(leaseSeconds, requestedAtMs, this.#lastsUntilMs);
     await kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds: durationSeconds }, signal);
     this.#renewedAt = now;
     this.#scope = scope;
@@ -202,7 +202,7 @@ export class ControllerRole {
 
   /** Extends the Lease and the deadline to cover a restart of node-agent. */
   async extendForRestart(kube: SlurmKube, signal: AbortSignal): Promise<void> {
-    const { machine: driver, clock, logger } = this.#options;
+    const { driver, clock, logger } = this.#options;
     const desired = this.#desired;
     if (!desired || desired.lease.isReleaseWanted || this.#ranIn !== desired.lease.epoch) return;
     if (renewalScope(await this.#observeFencing(signal), desired, 0) !== "controller") return;
@@ -215,7 +215,7 @@ export class ControllerRole {
   }
 
   async #observeFencing(signal: AbortSignal): Promise<FencingObserved> {
-    const { machine: driver, state } = this.#options;
+    const { driver, state } = this.#options;
     const observed = await driver.observeFencing(signal);
     this.#fencer = observed.fencer;
     this.#renewals.notify();
@@ -228,7 +228,7 @@ export class ControllerRole {
     leaseSeconds: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const { machine: driver, logger } = this.#options;
+    const { driver, logger } = this.#options;
     this.#lastsUntilMs = Math.max(this.#lastsUntilMs ?? 0, requestedAtMs + leaseSeconds * 1000);
     const { refused } = await driver.extend(epoch, deadlineMs(requestedAtMs, leaseSeconds), signal);
     if (refused !== undefined) logger.warn("the fencer rejected the lease extension", { epoch, refused });
@@ -236,8 +236,8 @@ export class ControllerRole {
 
   /** Extends slurmctld's deadline for as long as a majority of the replicas accepts no other leader. It needs no Kubernetes API. */
   async extendByMajority(signal: AbortSignal): Promise<void> {
-    const { machine: driver, state } = this.#options;
-    const deadline = heldDeadlineMs(state.observe(), this.#desired, this.#ranIn);
+    const { driver, state } = this.#options;
+    const deadline = majorityDeadlineMs(state.observe(), this.#desired, this.#ranIn);
     if (deadline === undefined || this.#ranIn === undefined) return;
     // Repeating a deadline would restart a slurmctld that has just got SIGTERM.
     if (deadline <= Math.max(this.#heldDeadlineMs, driver.bootTimeMs())) return;
@@ -251,7 +251,7 @@ export class ControllerRole {
     state: SlurmState,
     signal: AbortSignal,
   ): Promise<void> {
-    const { machine: driver, clock, logger } = this.#options;
+    const { driver, clock, logger } = this.#options;
     switch (action.kind) {
       case "take-over":
         return state.lead(action.nomination);
@@ -264,10 +264,10 @@ export class ControllerRole {
       case "stop-controller":
         // The majority must not extend the deadline from here on.
         this.#ranIn = undefined;
-        await driver.actController(action, signal);
+        await driver.applyControllerAction(action, signal);
         return;
       default: {
-        const refused = await driver.actController(action, signal);
+        const refused = await driver.applyControllerAction(action, signal);
         if (refused !== undefined) logger.warn("slurmctld rejected the configuration", { refused });
       }
     }

@@ -8,7 +8,7 @@ import { planDatabase, type DatabaseAction, type DatabaseObserved } from "./data
 import { secretDigest } from "./keys.ts";
 import { planMail, type MailAction } from "./mail.ts";
 import { isUp as isUnitUp } from "./unit-state.ts";
-import { nominationOf, standingIn, type Standing, type StateObserved } from "./state.ts";
+import { nominationOf, replicaRoleIn, type ReplicaRole, type StateObserved } from "./state.ts";
 import type { DesiredController } from "./desired.ts";
 
 /** The observed state of SLURM's controller on this node. */
@@ -68,7 +68,7 @@ export function planController(
   const isUp = isUnitUp(observed.unit);
   if (!desired) return planLeaving(observed);
   const { config, lease } = desired;
-  const replicaRole = standingIn(lease.epoch, observed.state);
+  const replicaRole = replicaRoleIn(lease.epoch, observed.state);
   if (lease.isReleaseWanted) return planRelease(observed, lease, replicaRole);
   const why = isUp ? whyStop(observed, desired, replicaRole) : undefined;
   if (why !== undefined) return [{ kind: "stop-controller", why }];
@@ -123,7 +123,7 @@ function planRest(
 function whyStop(
   { fencer, signer }: ControllerObserved,
   { lease, config }: DesiredController,
-  replicaRole: Standing,
+  replicaRole: ReplicaRole,
 ): StopReason | undefined {
   if (replicaRole === "outvoted") return "another leads";
   if (signer !== undefined && signer !== signerOf(config.files)) return "another signer";
@@ -140,7 +140,7 @@ function whyStop(
 function planTakeOver(
   { unit, fencer, state }: ControllerObserved,
   lease: SlurmLease,
-  replicaRole: Standing,
+  replicaRole: ReplicaRole,
 ): readonly ControllerAction[] {
   const isQuiet = unit === "inactive" || unit === "failed" || (isUnitUp(unit) && fencer?.state === "waiting");
   const isReleased = state.kind === "open" && state.status.isReleased === true;
@@ -152,7 +152,7 @@ function planTakeOver(
 function planRelease(
   { unit }: ControllerObserved,
   lease: SlurmLease,
-  replicaRole: Standing,
+  replicaRole: ReplicaRole,
 ): readonly ControllerAction[] {
   if (isUnitUp(unit)) return [{ kind: "stop-controller", why: "release wanted" }];
   if (unit === "deactivating") return [];

@@ -1,6 +1,6 @@
 import type { ControllerObserved } from "./controller.ts";
 import type { DesiredController } from "./desired.ts";
-import { standingIn, type StateObserved } from "./state.ts";
+import { replicaRoleIn, type StateObserved } from "./state.ts";
 
 /** What a renewal of the controller's Lease covers. */
 export type RenewalScope =
@@ -24,7 +24,7 @@ export function renewalScope(
 ): RenewalScope {
   if (!desired) return "nothing";
   const { epoch, isReleaseWanted } = desired.lease;
-  if (standingIn(epoch, observed.state) === "outvoted") return "nothing";
+  if (replicaRoleIn(epoch, observed.state) === "outvoted") return "nothing";
   if (!isReleaseWanted && mayRun(observed, epoch)) return "controller";
   return stalledMs < Math.max(PROGRESS_TIMEOUT_MS, 3000 * desired.leaseSeconds) ? "lease" : "nothing";
 }
@@ -35,7 +35,7 @@ export function renewalScope(
  */
 function mayRun({ fencer, configHash, state }: FencingObserved, epoch: number): boolean {
   if (!fencer || configHash === undefined) return false;
-  const replicaRole = standingIn(epoch, state);
+  const replicaRole = replicaRoleIn(epoch, state);
   if (fencer.state === "running") return fencer.epoch === epoch && replicaRole !== "follows";
   return fencer.state === "waiting" && fencer.epoch <= epoch && replicaRole === "leads";
 }
@@ -55,7 +55,7 @@ export function deadlineMs(requestedAtMs: number, leaseSeconds: number): number 
  * The duration to write with a renewal, in seconds: `leaseSeconds`, but at least until `until`, the latest deadline that was granted
  * under this Lease. Both times are milliseconds since boot.
  */
-export function lastingSeconds(leaseSeconds: number, requestedAtMs: number, until: number): number {
+export function leaseDurationToWrite(leaseSeconds: number, requestedAtMs: number, until: number): number {
   return Math.max(leaseSeconds, Math.ceil((until - requestedAtMs) / 1000));
 }
 
@@ -71,7 +71,7 @@ export const RETURN_SECONDS = 20;
  * extended the deadline in this epoch (`ranIn`). Also undefined while `mayFound` is set, because the next holder would then start
  * without waiting for the replicas.
  */
-export function heldDeadlineMs(
+export function majorityDeadlineMs(
   state: StateObserved,
   desired: DesiredController | undefined,
   ranIn: number | undefined,

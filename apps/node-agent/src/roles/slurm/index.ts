@@ -1,18 +1,18 @@
 import { describeError } from "@cluster-os/std";
-import { judgeSlurm } from "../../report/conditions.ts";
+import { slurmCondition } from "../../report/conditions.ts";
 import type { NodeRole, RoleContext } from "../role.ts";
 import { CheckedHost } from "./checks/host.ts";
 import { lostFilesLoop } from "./checks/lost-files.ts";
 import { NodeChecks } from "./checks/node-checks.ts";
 import { SlurmWatch } from "./drivers/kube.ts";
-import { hasSlurm, slurmMachine } from "./drivers/machine.ts";
+import { hasSlurm, slurmDriver } from "./drivers/slurm-driver.ts";
 import { openSlurmState } from "./drivers/state.ts";
-import { SlurmRole, type SlurmMachine } from "./role.ts";
+import { SlurmRole, type SlurmDriver } from "./role.ts";
 import type { SlurmState } from "./state.ts";
 
 /** The role's drivers. */
-export interface SlurmParts {
-  readonly machine: SlurmMachine;
+export interface SlurmDrivers {
+  readonly driver: SlurmDriver;
   readonly host: CheckedHost;
   readonly state: SlurmState;
 }
@@ -23,14 +23,14 @@ const STOP_MS = 4000;
 /** Resolves to undefined on a node without the package cluster-os-slurm. */
 export async function openSlurmRole(context: RoleContext): Promise<NodeRole | undefined> {
   if (!(await hasSlurm())) return undefined;
-  const driver = slurmMachine(context.logger);
-  return slurmRole(context, { machine: driver, host: new CheckedHost(), state: openSlurmState(context) });
+  const driver = slurmDriver(context.logger);
+  return slurmRole(context, { driver, host: new CheckedHost(), state: openSlurmState(context) });
 }
 
-export function slurmRole(context: RoleContext, { machine: driver, host, state }: SlurmParts): NodeRole {
+export function slurmRole(context: RoleContext, { driver, host, state }: SlurmDrivers): NodeRole {
   const { self, logger } = context;
   const kube = new SlurmWatch(context);
-  const role = new SlurmRole({ ...context, kube, machine: driver, state });
+  const role = new SlurmRole({ ...context, kube, driver, state });
   const checks = new NodeChecks({
     host,
     self,
@@ -46,7 +46,7 @@ export function slurmRole(context: RoleContext, { machine: driver, host, state }
       return slurm && { slurm: { ...slurm, ...checks.status() } };
     },
     conditions: () => {
-      const registered = judgeSlurm(role.report());
+      const registered = slurmCondition(role.report());
       return registered && [registered];
     },
     stop: async () => {

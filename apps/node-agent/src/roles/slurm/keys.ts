@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { signingKeyAt, type SlurmKey, type SlurmKeys, type SlurmNodeStatus } from "@cluster-os/api";
 
 /** The keys in use on this node, by {@link secretDigest}, for either authentication method. */
-export interface KeysAtWork {
+export interface LoadedKeys {
   /** The signing key. */
   readonly signing?: string | undefined;
   /** The keys that are staged, or also accepted. */
@@ -41,7 +41,7 @@ export function planKeys(files: KeyFiles, keys: SlurmKeys, wallTimeMs: number): 
 }
 
 /** munged is restarted whenever its key changes, so the files show which keys it uses. */
-export function atWorkWithMunge({ current, next }: KeyFiles): KeysAtWork {
+export function loadedMungeKeys({ current, next }: KeyFiles): LoadedKeys {
   return { signing: current && keyDigest(current), others: next ? [keyDigest(next)] : [] };
 }
 
@@ -54,7 +54,7 @@ export function switchInMs({ next, switchAt }: SlurmKeys, wallTimeMs: number): n
 
 /** The generations of the keys in use on this node. An unknown key has none. */
 export function generationsOf(
-  { signing, others }: KeysAtWork,
+  { signing, others }: LoadedKeys,
   { current, next }: SlurmKeys,
 ): NonNullable<SlurmNodeStatus["keyGenerations"]> {
   const signs = [current, ...(next ? [next] : [])].find(({ secret }) => keyDigest(secret) === signing);

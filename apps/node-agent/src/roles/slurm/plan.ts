@@ -2,7 +2,7 @@ import { isSameRuleset, planRedirect, type Ruleset } from "@cluster-os/firewall"
 import { SLURM_CONTROLLER_PORT } from "@cluster-os/api";
 import type { UnitState } from "@cluster-os/host";
 import { slurmdEnvironment, withSlurmNames } from "./files.ts";
-import { planJwks, type JwksAction, type JwksSeen } from "./jwks.ts";
+import { planJwks, type JwksAction, type JwksObserved } from "./jwks.ts";
 import { planKeys, type KeyAction, type KeyFiles } from "./keys.ts";
 import { isSameLimits, jobLimits, type JobLimits } from "./limits.ts";
 import type { Registration } from "./registration.ts";
@@ -19,7 +19,7 @@ export interface SlurmObserved {
   /** munge's keys. */
   readonly keyFiles: KeyFiles;
   /** The keys of auth/slurm. */
-  readonly jwks: JwksSeen;
+  readonly jwks: JwksObserved;
   readonly hosts: string;
   /** The environment of slurmd's unit; undefined where there is none. */
   readonly environment?: string | undefined;
@@ -29,7 +29,7 @@ export interface SlurmObserved {
   /** The jobs' share in the kubelet's configuration; see {@link kubeletReservation}. Undefined if none is configured. */
   readonly reservation?: string | undefined;
   /** The number of logical CPUs. */
-  readonly processors: number;
+  readonly cpuCount: number;
   /** Roles that have not prepared the node for jobs yet, such as accounts. slurmd does not start before they have. */
   readonly waitingFor?: readonly string[] | undefined;
   /** The rule that redirects connections to the current controller; undefined if there is none. */
@@ -130,17 +130,14 @@ function planStop(units: SlurmObserved["units"], unit: SlurmUnit): readonly Slur
 }
 
 /** The limits are set before slurmd starts. A change also applies to running jobs. */
-function planLimits(
-  { limits, processors: cpuCount }: SlurmObserved,
-  { settings }: DesiredSlurm,
-): readonly SlurmAction[] {
+function planLimits({ limits, cpuCount }: SlurmObserved, { settings }: DesiredSlurm): readonly SlurmAction[] {
   const desired = jobLimits(settings, cpuCount);
   return isSameLimits(limits, desired) ? [] : [{ kind: "limit-jobs", limits: desired }];
 }
 
 /** This comes last, so that a fault of the kubelet does not block SLURM. */
 function planReservation(
-  { reservation, processors: cpuCount }: SlurmObserved,
+  { reservation, cpuCount }: SlurmObserved,
   { settings }: DesiredSlurm,
 ): readonly SlurmAction[] {
   const text = kubeletReservation(settings, cpuCount);

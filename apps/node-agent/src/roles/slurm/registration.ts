@@ -1,6 +1,6 @@
 import type { SlurmNodeStatus } from "@cluster-os/api";
 import type { Instant } from "@cluster-os/std";
-import type { NodeSight } from "./node-sight.ts";
+import type { NodeQueryResult } from "./node-query.ts";
 
 /** How slurmd is made to register its node and its jobs again. Only a reload keeps slurmd available throughout. */
 export type Registration = "restart-unit" | "reload-unit";
@@ -70,7 +70,7 @@ export class RegistrationWatch {
   }
 
   /** Records the result of a query to the controller of `epoch`, made while slurmd ran. */
-  note(result: NodeSight, epoch: number | undefined, now: Instant): void {
+  record(result: NodeQueryResult, epoch: number | undefined, now: Instant): void {
     const isForgotten = result === "unknown" || (result !== "silence" && isMarkedDown(result));
     this.#forgottenSince = isForgotten ? (this.#forgottenSince ?? now) : undefined;
     const isMissed = typeof result !== "string" && !isForgotten && result.states.includes("NOT_RESPONDING");
@@ -111,7 +111,7 @@ export class RegistrationWatch {
   }
 
   /** Records that slurmd was restarted or reloaded. The next attempt waits at least as long. */
-  begun(registration: Registration, now: Instant): void {
+  markStarted(registration: Registration, now: Instant): void {
     if (this.#afterBoot && this.#isDueAfterBoot(now)) {
       const reloads = this.#afterBoot.reloads + 1;
       this.#afterBoot = reloads < RELOADS_AFTER_BOOT ? { reloads } : undefined;

@@ -1,7 +1,7 @@
 import type { SlurmNodeStatus } from "@cluster-os/api";
 import type { ReplicationStatus } from "@cluster-os/replication";
 import { tokenKeyDigest, type ControllerObserved } from "./controller.ts";
-import { atWorkWithMunge, generationsOf, type KeysAtWork } from "./keys.ts";
+import { loadedMungeKeys, generationsOf, type LoadedKeys } from "./keys.ts";
 import type { SlurmObserved } from "./plan.ts";
 import type { DesiredSlurm } from "./desired.ts";
 
@@ -18,7 +18,7 @@ export interface ControllerView extends JobUsage {
 }
 
 export interface SlurmReportObserved {
-  readonly machine: SlurmObserved;
+  readonly node: SlurmObserved;
   readonly controller: ControllerObserved;
   readonly desired: DesiredSlurm | undefined;
   /** The messages of the current problems. */
@@ -40,7 +40,7 @@ const MEMBERS_MAX = 9;
 
 /** Computes the SLURM status of this node's ClusterNode. The same observations give the same report. */
 export function slurmReport(observed: SlurmReportObserved): SlurmNodeStatus {
-  const { machine: node, desired, view, problems } = observed;
+  const { node, desired, view, problems } = observed;
   const generations = desired ? generationsOf(loadedKeys(node, desired), desired.keys) : {};
   const message = problems.join("; ").slice(0, MESSAGE_MAX);
   const isController = observed.controller.fencer?.state === "running";
@@ -70,20 +70,15 @@ function rejectionReport({
   return refused && refused.hash === desired?.controller?.config.hash ? { configRefused: refused } : {};
 }
 
-function loadedKeys({ keyFiles, jwks }: SlurmObserved, { auth }: DesiredSlurm): KeysAtWork {
-  return auth === "munge" ? atWorkWithMunge(keyFiles) : (jwks.atWork ?? { others: [] });
+function loadedKeys({ keyFiles, jwks }: SlurmObserved, { auth }: DesiredSlurm): LoadedKeys {
+  return auth === "munge" ? loadedMungeKeys(keyFiles) : (jwks.loaded ?? { others: [] });
 }
 
 /** Whether a node-agent that has just started has all inputs again: SLURM's responses, and the local replica's position. */
-export function isReportWhole({
-  machine: node,
-  controller,
-  view,
-  controllerView,
-}: SlurmReportObserved): boolean {
+export function isReportComplete({ node, controller, view, controllerView }: SlurmReportObserved): boolean {
   const { fencer, state } = controller;
   if (node.units["slurmd.service"] === "active" && !view) return false;
-  if (state.kind === "closed" && state.isKept) return false;
+  if (state.kind === "closed" && state.hasData) return false;
   if (fencer?.state !== "running") return true;
   return controllerView !== undefined && state.kind === "open" && state.status.acknowledged !== undefined;
 }

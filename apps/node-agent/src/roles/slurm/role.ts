@@ -6,7 +6,7 @@ import { CHANGE_FIELD, describeError, type Instant } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { throttled } from "../../throttled.ts";
 import type { RoleContext } from "../role.ts";
-import { ControllerRole, type ControllerMachine, type Outcome } from "./controller-role.ts";
+import { ControllerRole, type ControllerDriver, type Outcome } from "./controller-role.ts";
 import { desiredSlurm, NOT_A_MEMBER, type DesiredSlurm } from "./desired.ts";
 import { jobGpusOf } from "./job-gpus.ts";
 import { switchInMs } from "./keys.ts";
@@ -28,7 +28,7 @@ export interface SlurmEvents {
 }
 
 /** What the role reads and changes on the node. */
-export interface SlurmMachine extends ControllerMachine, SlurmQueries {
+export interface SlurmDriver extends ControllerDriver, SlurmQueries {
   readonly events?: SlurmEvents;
   observe(signal: AbortSignal): Promise<SlurmObserved>;
   /** Drops the cached observations whose changes cause no event. */
@@ -45,7 +45,7 @@ export interface SlurmRoleOptions extends Pick<
   "self" | "selfChanged" | "notReadyForJobs" | "readinessChanged" | "timeoutScale" | "clock" | "logger"
 > {
   readonly kube: SlurmKube;
-  readonly machine: SlurmMachine;
+  readonly driver: SlurmDriver;
   /** The local replica of the controller's state. */
   readonly state: SlurmState;
 }
@@ -97,7 +97,7 @@ export class SlurmRole {
 
   /** The loops are independent, so that a slow action or query never delays fencing. Each round returns its next period. */
   loops(): readonly LoopSpec[] {
-    const { kube, machine: driver, state, selfChanged, readinessChanged } = this.#options;
+    const { kube, driver, state, selfChanged, readinessChanged } = this.#options;
     const { host = anyOf(), slurmd = anyOf(), slurmctld = anyOf() } = driver.events ?? {};
     const { holderChanged, slurmctldChanged } = this.#controller;
     const desiredChanged = anyOf(
@@ -146,7 +146,7 @@ export class SlurmRole {
 
   /** Reconciles keys, names, files, units and the controller. */
   async reconcile(signal: AbortSignal): Promise<number> {
-    const { kube, machine: driver, clock } = this.#options;
+    const { kube, driver, clock } = this.#options;
     await using pause = new AsyncDisposableStack();
     const untilSwitchMs = this.#switchInMs;
     if (untilSwitchMs < SWITCH_MS) await this.#awaitSwitch(untilSwitchMs, pause, signal);
@@ -212,14 +212,14 @@ export class SlurmRole {
 
   /** Updates {@link report}. */
   async updateStatus(signal: AbortSignal): Promise<number> {
-    const { kube, machine: driver, clock } = this.#options;
+    const { kube, driver, clock } = this.#options;
     const now = clock.now();
     if (this.#problems === undefined) return RESYNC_MS;
     if (now < this.#updatedAt + STATUS_MS) return this.#updatedAt + STATUS_MS - now;
     this.#updatedAt = now;
     const dueAt = await this.#status.update(
       {
-        machine: await driver.observe(signal),
+        node: await driver.observe(signal),
         controller: await this.#controller.observe(signal),
         objects: kube.seen(),
         desired: this.#desired,
@@ -252,7 +252,7 @@ export class SlurmRole {
    * Clients sign only after they have connected, so new connections are paused briefly around the switch.
    */
   async #awaitSwitch(switchMs: number, pause: AsyncDisposableStack, signal: AbortSignal): Promise<void> {
-    const { machine: driver, self, clock, logger } = this.#options;
+    const { driver, self, clock, logger } = this.#options;
     const switchAt = clock.now() + switchMs + 1;
     const remainingMs = (): number => Math.max(0, switchAt - clock.now());
     const { meshNetwork } = await self(signal);
@@ -271,13 +271,13 @@ export class SlurmRole {
   }
 
   async #reconcileNode(signal: AbortSignal): Promise<Outcome> {
-    const { machine: driver, notReadyForJobs, clock, logger } = this.#options;
+    const { driver, notReadyForJobs, clock, logger } = this.#options;
     const now = clock.now();
     const registration = this.#registration.due(now);
     const observed = { ...(await driver.observe(signal)), registration, waitingFor: notReadyForJobs() };
     const { actions, problems } = planSlurm(observed, this.#desired, clock.wallTime());
     this.#registration.observeSlurmd(isUp(observed.units["slurmd.service"]));
-    if (registration) this.#registration.begun(registration, now);
+    if (registration) this.#registration.markStarted(registration, now);
     if (actions.some(({ kind }) => kind === "write-environment")) this.#registration.reconfigured();
     const failures: string[] = [];
     for (const action of actions) {

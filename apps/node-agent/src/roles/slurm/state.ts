@@ -5,7 +5,7 @@ import type { Nomination, ReplicationStatus } from "@cluster-os/replication";
 /** The local replica of slurmctld's state. */
 export type StateObserved =
   /** It accepts no connections. It may have data on disk. */
-  | { readonly kind: "closed"; readonly isKept: boolean; readonly trouble?: string }
+  | { readonly kind: "closed"; readonly hasData: boolean; readonly trouble?: string }
   | {
       readonly kind: "open";
       readonly status: ReplicationStatus;
@@ -45,7 +45,7 @@ export function planState(
 ): StateAction | undefined {
   if (state.kind === "closed") {
     const isNamed = lease?.replicas.includes(self) === true;
-    return isNamed || state.isKept ? { kind: "open" } : undefined;
+    return isNamed || state.hasData ? { kind: "open" } : undefined;
   }
   // Only the holder changes the set, and never to one that excludes itself.
   if (lease?.holder !== self || !lease.replicas.includes(self)) return undefined;
@@ -54,7 +54,7 @@ export function planState(
 }
 
 /** The local replica's role in the epoch whose Lease this node holds. */
-export type Standing =
+export type ReplicaRole =
   /** The replica is not open yet. */
   | "closed"
   /** It has promised a later epoch to another node, so this Lease is outdated. */
@@ -67,7 +67,7 @@ export type Standing =
   /** The directory is restored, and a majority has acknowledged it. */
   | "leads";
 
-export function standingIn(epoch: number, state: StateObserved): Standing {
+export function replicaRoleIn(epoch: number, state: StateObserved): ReplicaRole {
   if (state.kind === "closed") return "closed";
   const { role, report } = state.status;
   if (report.promised > epoch) return "outvoted";

@@ -3,12 +3,12 @@ import type { SlurmNodeStatus } from "@cluster-os/api";
 import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
 import type { ControllerObserved } from "./controller.ts";
 import type { DesiredController, DesiredSlurm } from "./desired.ts";
-import { isIdle, type NodeSight } from "./node-sight.ts";
+import { isIdle, type NodeQueryResult } from "./node-query.ts";
 import type { SlurmObjects } from "./objects.ts";
 import type { SlurmObserved } from "./plan.ts";
 import { QuerySchedule } from "./query-schedule.ts";
 import type { RegistrationWatch } from "./registration.ts";
-import { isReportWhole, slurmReport, type ControllerView } from "./report.ts";
+import { isReportComplete, slurmReport, type ControllerView } from "./report.ts";
 
 export interface ManageResult extends ControllerView {
   /** True if there is no job, every node is registered and idle, and nothing is left to do. */
@@ -18,13 +18,13 @@ export interface ManageResult extends ControllerView {
 /** The queries to slurmctld. Each starts processes. */
 export interface SlurmQueries {
   /** This node's state in SLURM. */
-  view(node: string, signal: AbortSignal): Promise<NodeSight>;
+  view(node: string, signal: AbortSignal): Promise<NodeQueryResult>;
   /** Applies the desired drains and registrations, and returns the state of all nodes and jobs. */
   manage(desired: Pick<DesiredController, "drains" | "config">, signal: AbortSignal): Promise<ManageResult>;
 }
 
 export interface SlurmStatusOptions {
-  readonly machine: SlurmQueries;
+  readonly driver: SlurmQueries;
   readonly registration: RegistrationWatch;
   readonly timeoutScale: number;
   readonly clock: Clock;
@@ -34,7 +34,7 @@ export interface SlurmStatusOptions {
 export interface StatusInputs {
   readonly objects: SlurmObjects | undefined;
   readonly desired: DesiredSlurm | undefined;
-  readonly machine: SlurmObserved;
+  readonly node: SlurmObserved;
   readonly controller: ControllerObserved;
   readonly problems: readonly string[];
 }
@@ -104,13 +104,13 @@ export class SlurmStatus {
       controllerView: this.#controllerView,
     };
     const isSettling = this.#report === undefined && now - this.#startedAt < SETTLE_MS;
-    if (isSettling && !isReportWhole(observed)) return now + STATUS_MS;
+    if (isSettling && !isReportComplete(observed)) return now + STATUS_MS;
     this.#report = slurmReport(observed);
     return dueAt;
   }
 
   async #updateView(
-    { objects, desired, machine: node }: StatusInputs,
+    { objects, desired, node }: StatusInputs,
     now: Instant,
     signal: AbortSignal,
   ): Promise<Instant> {
@@ -123,8 +123,8 @@ export class SlurmStatus {
     this.#detectActivity(objects, now);
     if (now >= this.#viewDueAt) {
       this.#viewedAt = now;
-      const result = await this.#options.machine.view(desired.nodeName, signal);
-      registration.note(result, desired.controllerEpoch, now);
+      const result = await this.#options.driver.view(desired.nodeName, signal);
+      registration.record(result, desired.controllerEpoch, now);
       this.#views.queried(now, typeof result !== "string" && isIdle(result));
       this.#unreachableSince = result === "silence" ? (this.#unreachableSince ?? now) : undefined;
       const isOutage = now - (this.#unreachableSince ?? now) >= OUTAGE_MS * timeoutScale;
@@ -154,7 +154,7 @@ export class SlurmStatus {
   }
 
   async #manage({ desired, controller }: StatusInputs, now: Instant, signal: AbortSignal): Promise<Instant> {
-    const { machine: driver, logger } = this.#options;
+    const { driver, logger } = this.#options;
     const { fencer, configHash } = controller;
     if (!desired?.controller || fencer?.state !== "running") {
       [this.#controllerView, this.#controllerInputs] = [undefined, undefined];

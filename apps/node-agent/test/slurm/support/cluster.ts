@@ -6,25 +6,25 @@ import type { SlurmConfig, SlurmLease } from "@cluster-os/api";
 import { Notifier } from "@cluster-os/reconcile";
 import { waitFor } from "@cluster-os/std/drivers";
 import type { Renewal } from "../../../src/roles/slurm/objects.ts";
-import { configOf, lease, seen } from "../fixtures.ts";
+import { configOf, lease, apiObjects } from "../fixtures.ts";
 import { Authority } from "./authority.ts";
-import { Machine } from "./machine.ts";
+import { SimulatedNode } from "./simulated-node.ts";
 
 const PATIENCE_MS = 40_000;
 
 /** Nodes on loopback addresses, and an API with one Lease. The test acts as the operator. */
 export class Cluster implements AsyncDisposable {
-  readonly machines: ReadonlyMap<string, Machine>;
+  readonly nodes: ReadonlyMap<string, SimulatedNode>;
   readonly #directory: string;
   readonly #changes = new Notifier();
   #lease: SlurmLease;
   #config = configOf("ClusterName=cluster\n");
   /** The API accepts no writes and sends no events. */
-  isApiAway = false;
+  isApiDown = false;
 
-  constructor(directory: string, simulatedNodes: ReadonlyMap<string, Machine>) {
+  constructor(directory: string, simulatedNodes: ReadonlyMap<string, SimulatedNode>) {
     this.#directory = directory;
-    this.machines = simulatedNodes;
+    this.nodes = simulatedNodes;
     this.#lease = lease({ epoch: 1, replicas: [...simulatedNodes.keys()], mayFound: true });
   }
 
@@ -53,14 +53,14 @@ export class Cluster implements AsyncDisposable {
     using authority = new Authority();
     const addresses = new Map(names.map((name, at) => [name, `127.0.0.${21 + at}`]));
     const port = await freePort([...addresses.values()]);
-    const simulatedNodes = new Map<string, Machine>();
+    const simulatedNodes = new Map<string, SimulatedNode>();
     const cluster = new Cluster(directory, simulatedNodes);
     for (const [name, address] of addresses) {
-      const node = new Machine({
+      const node = new SimulatedNode({
         name,
         address,
         port,
-        folder: join(directory, name),
+        directory: join(directory, name),
         credentials: authority.issue(name),
         meshAddressOf: (other) => addresses.get(other),
         kubeOf: (of) => cluster.#kubeOf(of),
@@ -73,8 +73,8 @@ export class Cluster implements AsyncDisposable {
     return cluster;
   }
 
-  of(name: string): Machine {
-    return this.machines.get(name) as Machine;
+  of(name: string): SimulatedNode {
+    return this.nodes.get(name) as SimulatedNode;
   }
 
   /** Elects another controller, as the operator does. */
@@ -83,7 +83,7 @@ export class Cluster implements AsyncDisposable {
     this.lease = lease({ epoch: epoch + 1, holder, replicas });
   }
 
-  tell(changes: Partial<SlurmLease>): void {
+  updateLease(changes: Partial<SlurmLease>): void {
     this.lease = { ...this.lease, ...changes };
   }
 
@@ -101,18 +101,18 @@ export class Cluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const node of this.machines.values()) await node.stopAgent();
+    for (const node of this.nodes.values()) await node.stopAgent();
     await rm(this.#directory, { recursive: true });
   }
 
   #kubeOf(name: string) {
     const settings = { cpus: 2, memoryMib: 1000, features: [] };
-    const nodes = Object.fromEntries([...this.machines.keys()].map((one) => [one, settings]));
+    const nodes = Object.fromEntries([...this.nodes.keys()].map((one) => [one, settings]));
     return {
       changed: this.#changes.trigger,
-      seen: () => seen({ lease: this.lease, config: { ...this.config, nodes } }),
+      seen: () => apiObjects({ lease: this.lease, config: { ...this.config, nodes } }),
       renewController: async ({ leaseSeconds }: Renewal): Promise<void> => {
-        if (this.isApiAway) throw new Error("connection refused");
+        if (this.isApiDown) throw new Error("connection refused");
         if (this.lease.holder !== name) throw new Error("another writer changed the Lease");
         if (leaseSeconds !== "given back") {
           this.lease = { ...this.lease, leaseSeconds };

@@ -40,7 +40,7 @@ export function slurmRestEndpointsObject(address: string | undefined) {
 }
 
 /** The token issued for a SlurmToken. If none is issued, the Secret is empty. */
-export interface GivenToken {
+export interface IssuedSlurmToken {
   readonly user: string;
   readonly token: string;
 }
@@ -48,7 +48,7 @@ export interface GivenToken {
 /** Builds a SlurmToken's Secret, which is garbage-collected with it. */
 export function slurmTokenSecretObject(
   owner: { readonly name: string; readonly namespace: string; readonly uid: string },
-  issued: GivenToken | undefined,
+  issued: IssuedSlurmToken | undefined,
 ) {
   const { name, namespace, uid } = owner;
   const text = (value: string): string => toBase64(utf8(value));

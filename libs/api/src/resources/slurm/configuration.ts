@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { matching, ruled } from "../rules.ts";
+import { matching, withRules } from "../rules.ts";
 
 /**
  * The slurm.conf parameters that Cluster-OS writes, in lower case because SLURM ignores case. The cluster
@@ -27,7 +27,7 @@ export const RESERVED_PARAMETERS: readonly string[] = [
   ..."switchname topologyplugin treewidth".split(" "),
 ];
 
-const ParameterName = ruled(z.string().min(1).max(64), [
+const ParameterName = withRules(z.string().min(1).max(64), [
   matching(
     /^[A-Za-z][A-Za-z0-9]{0,63}$/,
     "a parameter name must contain only letters and digits, for example SchedulerParameters",
@@ -44,7 +44,7 @@ const ParameterName = ruled(z.string().min(1).max(64), [
  */
 export const PARAMETER_VALUE = /^[A-Za-z0-9_.,:;/+%@=()\[\]*-]+$/;
 
-const ParameterValue = ruled(z.string().min(1).max(1024), [
+const ParameterValue = withRules(z.string().min(1).max(1024), [
   matching(
     PARAMETER_VALUE,
     "a value must be one word of letters, digits and _.,:;/+%@=()[]*- without spaces, quotes, # or line breaks",
@@ -52,7 +52,7 @@ const ParameterValue = ruled(z.string().min(1).max(1024), [
 ]);
 
 /** slurm.conf parameters that the rest of the spec does not cover. */
-export const ExtraConfiguration = ruled(
+export const ExtraConfiguration = withRules(
   z
     .array(
       z.object({

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ruled } from "../rules.ts";
+import { withRules } from "../rules.ts";
 import { NodeLabelSelector, NodeNameText } from "./partition.ts";
 
 /**
@@ -9,7 +9,7 @@ import { NodeLabelSelector, NodeNameText } from "./partition.ts";
 export const LEASE_SECONDS_MAX = 60;
 
 /** How slurmctld's node is chosen, and how its failure is detected. */
-export const ControllerPolicy = ruled(
+export const ControllerPolicy = withRules(
   z.object({
     candidates: z.array(NodeNameText).min(1).max(64).optional().meta({
       description:

@@ -1,10 +1,10 @@
 import { z } from "zod";
-import { shaped } from "../rules.ts";
+import { patternString } from "../rules.ts";
 
 const HOST = /^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/;
 
 export const MailRelay = z.object({
-  host: shaped(HOST, 253, "host must be a host name or an IPv4 address").describe("The SMTP server."),
+  host: patternString(HOST, 253, "host must be a host name or an IPv4 address").describe("The SMTP server."),
   port: z
     .int()
     .min(1)
@@ -15,12 +15,12 @@ export const MailRelay = z.object({
     .enum(["StartTLS", "TLS", "None"])
     .default("StartTLS")
     .describe("The server's certificate is verified. With None, a login is never sent."),
-  sender: shaped(
+  sender: patternString(
     /^[A-Za-z0-9._+-]+@[A-Za-z0-9.-]+$/,
     254,
     "sender must be a plain mail address, for example slurm@example.org",
   ).describe("Address that the mail comes from."),
-  domain: shaped(HOST, 253, "domain must be a domain name, for example example.org")
+  domain: patternString(HOST, 253, "domain must be a domain name, for example example.org")
     .optional()
     .describe(
       "Appended to recipients without a domain, such as the user name of a job without `--mail-user`. If absent, they get no mail.",

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { matching, ruled, shaped } from "../rules.ts";
+import { matching, withRules, patternString } from "../rules.ts";
 
 /** SLURM's time format: minutes, colon-separated fields, days and hours, or UNLIMITED. */
 const SLURM_TIME =
@@ -8,27 +8,32 @@ const TIME_MESSAGE =
   "a time must be UNLIMITED, minutes (90), hours:minutes:seconds (1:30:00) or days-hours (2-12)";
 
 /** Name of a ClusterNode. */
-export const NodeNameText = shaped(
+export const NodeNameText = patternString(
   /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
   63,
   "a node name must be as shown by `kubectl get clusternodes`, for example n-mfzwizltoq",
 );
 
 /** Selects nodes by the labels of their ClusterNodes. */
-export const NodeLabelSelector = ruled(z.record(z.string(), z.string().max(63)).meta({ maxProperties: 16 }), [
-  {
-    cel: 'self.all(name, name.matches(r"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$"))',
-    holds: (labels) =>
-      Object.keys(labels).every((name) =>
-        /^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/.test(name),
-      ),
-    message: "a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash",
-  },
-]);
+export const NodeLabelSelector = withRules(
+  z.record(z.string(), z.string().max(63)).meta({ maxProperties: 16 }),
+  [
+    {
+      cel: 'self.all(name, name.matches(r"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$"))',
+      holds: (labels) =>
+        Object.keys(labels).every((name) =>
+          /^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/.test(
+            name,
+          ),
+        ),
+      message: "a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash",
+    },
+  ],
+);
 
 const PARTITION_NAME = /^[A-Za-z][A-Za-z0-9_-]{0,31}$/;
 
-const PartitionName = ruled(z.string().min(1).max(32), [
+const PartitionName = withRules(z.string().min(1).max(32), [
   matching(
     PARTITION_NAME,
     "a partition name must start with a letter and have up to 32 letters, digits, _ and -",
@@ -40,7 +45,7 @@ const PartitionName = ruled(z.string().min(1).max(32), [
   },
 ]);
 
-export const Partition = ruled(
+export const Partition = withRules(
   z.object({
     name: PartitionName.describe("Name of the partition, as used with `--partition`."),
     default: z
@@ -58,10 +63,10 @@ export const Partition = ruled(
     nodeLabels: NodeLabelSelector.optional().describe(
       "Selects the nodes by the labels in their ClusterNode spec. A node must have all of these labels. Without this field and `nodes`, the partition has all nodes.",
     ),
-    maxTime: shaped(SLURM_TIME, 16, TIME_MESSAGE)
+    maxTime: patternString(SLURM_TIME, 16, TIME_MESSAGE)
       .default("UNLIMITED")
       .describe("Maximum time limit that a job may request."),
-    defaultTime: shaped(SLURM_TIME, 16, TIME_MESSAGE)
+    defaultTime: patternString(SLURM_TIME, 16, TIME_MESSAGE)
       .optional()
       .describe("Time limit of a job that requests none. Defaults to `maxTime`."),
     maxNodes: z.int().min(1).max(65_533).optional().describe("Maximum number of nodes per job."),
@@ -89,7 +94,7 @@ export const Partition = ruled(
 );
 export type Partition = z.output<typeof Partition>;
 
-export const Partitions = ruled(
+export const Partitions = withRules(
   z
     .array(Partition)
     .min(1)

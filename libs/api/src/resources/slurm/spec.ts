@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { boundedDuration } from "../duration.ts";
-import { ruled, shaped } from "../rules.ts";
+import { withRules, patternString } from "../rules.ts";
 import { ExtraConfiguration } from "./configuration.ts";
 import { ControllerPolicy } from "./controller.ts";
 import { MailRelay } from "./mail.ts";
@@ -53,13 +53,13 @@ const Keys = z.object({
 });
 
 const Database = z.object({
-  host: shaped(
+  host: patternString(
     /^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/,
     253,
     "host must be a host name or an IPv4 address",
   ).describe("Your MariaDB or MySQL server: an address, or a name that every node can resolve."),
   port: z.int().min(1).max(65_535).default(3306).describe("Port of the database server."),
-  name: shaped(
+  name: patternString(
     /^[A-Za-z][A-Za-z0-9_]{0,63}$/,
     64,
     "a database name must start with a letter and have up to 64 letters, digits and _",
@@ -69,7 +69,7 @@ const Database = z.object({
 });
 
 const Topology = z.object({
-  label: shaped(
+  label: patternString(
     /^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/,
     316,
     "a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash",
@@ -78,9 +78,9 @@ const Topology = z.object({
   ),
 });
 
-export const SlurmClusterSpecSchema = ruled(
+export const SlurmClusterSpecSchema = withRules(
   z.object({
-    clusterName: shaped(
+    clusterName: patternString(
       /^[a-z][a-z0-9]{0,39}$/,
       40,
       "a cluster name must start with a lowercase letter and have up to 40 lowercase letters and digits",

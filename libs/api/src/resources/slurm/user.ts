@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { FullName, loginName, SshKeys, SYSTEM_NAMES, Uid } from "../../users/fields.ts";
-import { ruled } from "../rules.ts";
+import { withRules } from "../rules.ts";
 
 /** Accepts the names in `PACKAGE_NAMES`, because stored specs may have them. */
 const UserName = loginName(SYSTEM_NAMES, ["systemd-"]);
@@ -15,7 +15,7 @@ const User = z.object({
 });
 export type SlurmUser = z.output<typeof User>;
 
-export const Users = ruled(
+export const Users = withRules(
   z
     .array(User)
     .max(256)

@@ -26,7 +26,7 @@ export class Balancer {
    * Sets the balancer's servers and starts it if necessary. An unchanged configuration has no effect. A changed server list
    * closes only the connections to removed servers.
    */
-  async point(placement: BalancerPlacement, signal: AbortSignal): Promise<void> {
+  async configure(placement: BalancerPlacement, signal: AbortSignal): Promise<void> {
     const host = this.#host;
     const configuration = renderBalancer(placement, host.patience);
     if (configuration === this.#appliedConfiguration) return;

@@ -1,5 +1,11 @@
 import { KubernetesError } from "../../errors.ts";
-import { decodeSnapshotLine, isWell, MemberList, MemberStatus, type EtcdMember } from "../../plan/etcd.ts";
+import {
+  decodeSnapshotLine,
+  isMemberHealthy,
+  MemberList,
+  MemberStatus,
+  type EtcdMember,
+} from "../../plan/etcd.ts";
 import { PATHS } from "../../settings.ts";
 import type { Host, HttpsResponse } from "../host/host.ts";
 
@@ -11,7 +17,7 @@ export interface EtcdAccess {
   readonly certificate: string;
   readonly key: string;
   /** Converts a listed member so that its name is the node name and its client URLs serve HTTP. */
-  readonly seenAs: (member: EtcdMember) => EtcdMember;
+  readonly normalizeMember: (member: EtcdMember) => EtcdMember;
 }
 
 /** Access to kubeadm's etcd, with the client certificate that kubeadm creates for health checks. */
@@ -20,7 +26,7 @@ export const KUBEADM_ETCD: EtcdAccess = {
   ca: `${PATHS.etcdPki}/ca.crt`,
   certificate: `${PATHS.etcdPki}/healthcheck-client.crt`,
   key: `${PATHS.etcdPki}/healthcheck-client.key`,
-  seenAs: (member) => member,
+  normalizeMember: (member) => member,
 };
 
 /** The host methods that the etcd client needs. */
@@ -49,14 +55,14 @@ export class Etcd {
   readonly #url: string;
   readonly #ca: string;
   readonly #client: { readonly certificate: string; readonly key: string };
-  readonly #normalizeMember: EtcdAccess["seenAs"];
+  readonly #normalizeMember: EtcdAccess["normalizeMember"];
 
   private constructor(
     host: EtcdHost,
     url: string,
     ca: string,
     client: { readonly certificate: string; readonly key: string },
-    normalizeMember: EtcdAccess["seenAs"],
+    normalizeMember: EtcdAccess["normalizeMember"],
   ) {
     this.#host = host;
     this.#url = url;
@@ -71,7 +77,7 @@ export class Etcd {
       [access.ca, access.certificate, access.key].map((path) => host.readFile(path)),
     );
     if (ca === undefined || certificate === undefined || key === undefined) return undefined;
-    return new Etcd(host, access.url, ca, { certificate, key }, access.seenAs);
+    return new Etcd(host, access.url, ca, { certificate, key }, access.normalizeMember);
   }
 
   /** Returns a client for another member, with the same credentials. */
@@ -85,7 +91,7 @@ export class Etcd {
   }
 
   /** Lists the members with a linearizable read. Throws without a quorum. */
-  agreedMembers(signal: AbortSignal, timeoutMs = 5000): Promise<readonly EtcdMember[]> {
+  linearizableMembers(signal: AbortSignal, timeoutMs = 5000): Promise<readonly EtcdMember[]> {
     return this.#list(true, signal, timeoutMs);
   }
 
@@ -93,7 +99,7 @@ export class Etcd {
   async status(signal: AbortSignal): Promise<MemberStatus | undefined> {
     try {
       const status = MemberStatus.parse(await this.#query("maintenance/status", {}, signal, 1000));
-      return isWell(status) ? status : undefined;
+      return isMemberHealthy(status) ? status : undefined;
     } catch {
       signal.throwIfAborted();
       return undefined;
@@ -125,7 +131,7 @@ export class Etcd {
   }
 
   /** Transfers the leadership to `target`. This client's member must be the leader. */
-  async handOver(target: EtcdMember, signal: AbortSignal): Promise<void> {
+  async transferLeadership(target: EtcdMember, signal: AbortSignal): Promise<void> {
     await this.#post("maintenance/transfer-leadership", { targetID: target.ID }, signal);
   }
 
@@ -147,7 +153,7 @@ export class Etcd {
   }
 
   /** Disarms a member's NOSPACE alarm. */
-  async takeAlarmBack(memberID: string, signal: AbortSignal): Promise<void> {
+  async disarmNoSpaceAlarm(memberID: string, signal: AbortSignal): Promise<void> {
     await this.#post("maintenance/alarm", { action: "DEACTIVATE", memberID, alarm: "NOSPACE" }, signal);
   }
 

@@ -152,7 +152,7 @@ async function catchUp(
   const args = etcdArguments(request, cluster, context.host.patience);
   // The second message appears if the log is short enough to be replicated without a snapshot.
   const said = /"msg":"(applied snapshot|ready to serve client requests)"/;
-  await runEtcdUntil(context, { args, logPath, said, what: "the other members' data" }, signal);
+  await runEtcdUntil(context, { args, logPath, donePattern: said, what: "the other members' data" }, signal);
 }
 
 async function becomeVoter(

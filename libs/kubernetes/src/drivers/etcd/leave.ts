@@ -2,17 +2,17 @@ import { successor, type EtcdMember } from "../../plan/etcd.ts";
 import type { Etcd } from "./etcd.ts";
 
 /** Returns a healthy voter that can take over from the leaving member, or undefined if there is none. */
-export async function findHeir(
+export async function findSuccessor(
   etcd: Etcd,
   members: readonly EtcdMember[],
   leaving: EtcdMember,
   signal: AbortSignal,
 ): Promise<EtcdMember | undefined> {
-  return successor(members, await answering(etcd, members, signal), leaving);
+  return successor(members, await healthyMemberIds(etcd, members, signal), leaving);
 }
 
 /** Returns the IDs of the members that respond and are healthy. */
-export async function answering(
+export async function healthyMemberIds(
   etcd: Etcd,
   members: readonly EtcdMember[],
   signal: AbortSignal,
@@ -30,7 +30,8 @@ export async function moveLeadership(
   nextLeader: EtcdMember,
   signal: AbortSignal,
 ): Promise<void> {
-  if ((await etcd.statusOf(member, signal))?.leader === member.ID) await etcd.handOver(nextLeader, signal);
+  if ((await etcd.statusOf(member, signal))?.leader === member.ID)
+    await etcd.transferLeadership(nextLeader, signal);
 }
 
 export async function leaveEtcd(

@@ -10,7 +10,7 @@ export interface EtcdRun {
   /** The log file. An existing one is overwritten. */
   readonly logPath: string;
   /** Matches the log message that shows the task is complete. */
-  readonly said: RegExp;
+  readonly donePattern: RegExp;
   /** What the process loads, for error messages: "the other members' data". */
   readonly what: string;
 }
@@ -18,7 +18,7 @@ export interface EtcdRun {
 /** Runs etcd directly on the host until its log shows that the task is complete. */
 export async function runEtcdUntil(
   { host }: Context,
-  { args, logPath, said, what }: EtcdRun,
+  { args, logPath, donePattern: said, what }: EtcdRun,
   signal: AbortSignal,
 ): Promise<void> {
   await host.remove(logPath);

@@ -1,4 +1,4 @@
-import type { MachineFacts } from "../../machine.ts";
+import type { HostFacts } from "../../host-facts.ts";
 import type { FilePatch } from "../../plan/etcd-log.ts";
 
 export interface Command {
@@ -75,5 +75,5 @@ export interface Host {
   move(from: string, to: string): Promise<void>;
   /** Empties a directory, which may itself be a mount point. */
   empty(directory: string): Promise<void>;
-  inspect(): Promise<MachineFacts>;
+  inspect(): Promise<HostFacts>;
 }

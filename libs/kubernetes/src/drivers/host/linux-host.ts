@@ -17,7 +17,7 @@ import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { canLowerOomScore, type MachineFacts } from "../../machine.ts";
+import { canLowerOomScore, type HostFacts } from "../../host-facts.ts";
 import type { FilePatch } from "../../plan/etcd-log.ts";
 import type { Command, CommandResult, Host } from "./host.ts";
 import { downloadHttps, requestHttps } from "./https.ts";
@@ -133,7 +133,7 @@ async function setKernelParameter(name: string, value: string): Promise<boolean>
   return true;
 }
 
-async function inspect(): Promise<MachineFacts> {
+async function inspect(): Promise<HostFacts> {
   const { type } = await statfs("/sys/fs/cgroup");
   const resolvConf = await readFileIfExists("/etc/resolv.conf");
   const appArmor = await readFileIfExists("/sys/module/apparmor/parameters/enabled");

@@ -1,5 +1,5 @@
 import { readFileIfExists } from "@cluster-os/std/drivers";
-import { reachableNameservers } from "../../machine.ts";
+import { reachableNameservers } from "../../host-facts.ts";
 
 /** Where /etc/resolv.conf names only a local stub, the stub's manager lists the real servers in a file of its own. */
 const RESOLVER_FILES = [

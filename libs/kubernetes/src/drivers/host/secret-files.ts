@@ -1,5 +1,5 @@
 import { randomInteger, toHex, type Rng } from "@cluster-os/std";
-import { RUN_FOLDER } from "../../settings.ts";
+import { RUN_DIRECTORY } from "../../settings.ts";
 import type { Context } from "../context.ts";
 
 /** Calls `use` with the path of a temporary file that only root can read, and deletes the file afterwards. */
@@ -9,8 +9,8 @@ export async function withSecretFile<T>(
   content: string,
   use: (path: string) => Promise<T>,
 ): Promise<T> {
-  const path = `${RUN_FOLDER}/${name}`;
-  await host.makeFolder(RUN_FOLDER, 0o700);
+  const path = `${RUN_DIRECTORY}/${name}`;
+  await host.makeFolder(RUN_DIRECTORY, 0o700);
   await host.writeFile(path, content, 0o600);
   try {
     return await use(path);

@@ -5,14 +5,14 @@
 import type { KubeletAccess, ReadmissionRequest } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { K3S } from "../../k3s-settings.ts";
-import { endOfCertificate } from "../../plan/certificates.ts";
+import { certificateExpiry } from "../../plan/certificates.ts";
 import { workerCredentials } from "../../plan/credentials.ts";
 import { secureToken } from "../../plan/k3s.ts";
 import { API_URL, PATHS } from "../../settings.ts";
 import type { Context } from "../context.ts";
-import { knownPlacement } from "../kubeadm/machine.ts";
-import { keepToken, lookAtK3s } from "./machine.ts";
-import { isUp, startK3sUnattended, stopK3s } from "./unit.ts";
+import { readPlacement } from "../kubeadm/host-setup.ts";
+import { writeToken, detectK3sRole } from "./host-setup.ts";
+import { isUp, startK3sNoWait, stopK3s } from "./unit.ts";
 
 const CERTIFICATE = `${K3S.agent}/client-kubelet.crt`;
 const KEY = `${K3S.agent}/client-kubelet.key`;
@@ -22,7 +22,7 @@ const READMITTING = `${K3S.tokens}/readmitting`;
 /** See `Distribution.kubeletAccess`. It queries the API only while the agent is not up. */
 export async function kubeletAccess(context: Context): Promise<KubeletAccess> {
   const { host } = context;
-  if ((await lookAtK3s(context)).kind !== "worker") return "good";
+  if ((await detectK3sRole(context)).kind !== "worker") return "good";
   const signal = AbortSignal.timeout(30_000 * host.patience);
   const isValid = await hasValidCertificate(context);
   const isAdmitted = isValid && (await isUp(context, "worker", signal));
@@ -32,7 +32,7 @@ export async function kubeletAccess(context: Context): Promise<KubeletAccess> {
 }
 
 export async function hasValidCertificate({ host, clock }: Context): Promise<boolean> {
-  return endOfCertificate((await host.readFile(CERTIFICATE)) ?? "") > clock.wallTime();
+  return certificateExpiry((await host.readFile(CERTIFICATE)) ?? "") > clock.wallTime();
 }
 
 /** Checks whether the API rejects the kubelet's request for its own Node. An unreachable API does not count as a rejection. */
@@ -41,7 +41,7 @@ async function isRejected(context: Context, signal: AbortSignal): Promise<boolea
   const [ca = "", certificate = "", key = ""] = await Promise.all(
     [PATHS.caCertificate, CERTIFICATE, KEY].map((path) => host.readFile(path)),
   );
-  const url = `${API_URL}/api/v1/nodes/${(await knownPlacement(context)).nodeName}`;
+  const url = `${API_URL}/api/v1/nodes/${(await readPlacement(context)).nodeName}`;
   return host.request({ method: "GET", url, ca, client: { certificate, key }, timeoutMs: 5000 }, signal).then(
     ({ status }) => status === 401 || status === 404,
     () => false,
@@ -58,11 +58,11 @@ export async function readmit(
     throw new KubernetesError("a k3s server issues its own certificates: restart k3s.service");
   const { token, caCertificate } = workerCredentials({ nodeName, credentials }, "k3s");
   await stopK3s(context, "worker", signal);
-  await keepToken(context, K3S.joinToken, secureToken(caCertificate, token));
+  await writeToken(context, K3S.joinToken, secureToken(caCertificate, token));
   // The server would prefer the certificate to the token.
   await context.host.remove(CERTIFICATE);
   await context.host.writeFile(READMITTING, "", 0o600);
-  await startK3sUnattended(context, "worker", "start", signal);
+  await startK3sNoWait(context, "worker", "start", signal);
 }
 
 export async function endReadmission({ host }: Context): Promise<void> {

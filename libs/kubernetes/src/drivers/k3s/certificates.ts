@@ -1,9 +1,9 @@
 import { KubernetesError } from "../../errors.ts";
 import { K3S } from "../../k3s-settings.ts";
-import { endOfCertificate, judgeCertificates, type CertificateState } from "../../plan/certificates.ts";
+import { certificateExpiry, evaluateCertificates, type CertificateState } from "../../plan/certificates.ts";
 import type { Context } from "../context.ts";
 import { hasValidCertificate } from "./agent-access.ts";
-import { lookAtK3s } from "./machine.ts";
+import { detectK3sRole } from "./host-setup.ts";
 import { restart } from "./restart.ts";
 
 const DAY_MS = 86_400_000;
@@ -24,12 +24,13 @@ const KUBELET_CERTIFICATES = [`${K3S.agent}/client-kubelet.crt`, `${K3S.agent}/s
 export async function certificateState(context: Context): Promise<CertificateState> {
   const { host, clock } = context;
   // Such a worker needs readmission. A restart would not help.
-  if ((await lookAtK3s(context)).kind === "worker" && !(await hasValidCertificate(context))) return "current";
+  if ((await detectK3sRole(context)).kind === "worker" && !(await hasValidCertificate(context)))
+    return "current";
   const texts = await Promise.all(
     [...SERVER_CERTIFICATES, ...KUBELET_CERTIFICATES].map((path) => host.readFile(path)),
   );
-  const expiries = texts.flatMap((text) => (text === undefined ? [] : [endOfCertificate(text)]));
-  return judgeCertificates(expiries, { wallTime: clock.wallTime(), lifeMs: 3 * RENEWED_WITHIN_MS });
+  const expiries = texts.flatMap((text) => (text === undefined ? [] : [certificateExpiry(text)]));
+  return evaluateCertificates(expiries, { wallTime: clock.wallTime(), lifeMs: 3 * RENEWED_WITHIN_MS });
 }
 
 /** Renews the certificates by restarting k3s. Pods keep running. */

@@ -8,7 +8,7 @@ import { secretOf } from "../../plan/k3s.ts";
 import { renderKubeconfig } from "../../render/kubeconfig.ts";
 import { PATHS } from "../../settings.ts";
 import type { Context } from "../context.ts";
-import { mintBootstrapToken, readOwn } from "../kubeadm/credentials.ts";
+import { mintBootstrapToken, readServerFile } from "../kubeadm/credentials.ts";
 import { openAdminClient, readAdminAccess } from "../admin-client.ts";
 import { ignoreNotFound } from "../nodes.ts";
 
@@ -18,10 +18,10 @@ export async function mintCredentials(
   signal: AbortSignal,
 ): Promise<JoinCredentials> {
   const distribution = "k3s";
-  const caCertificate = await readOwn(context, PATHS.caCertificate);
+  const caCertificate = await readServerFile(context, PATHS.caCertificate);
   if (role === "server") {
-    const serverToken = secretOf(await readOwn(context, K3S.serverToken));
-    const agentToken = secretOf(await readOwn(context, K3S.agentToken));
+    const serverToken = secretOf(await readServerFile(context, K3S.serverToken));
+    const agentToken = secretOf(await readServerFile(context, K3S.agentToken));
     return { distribution, role, caCertificate, serverToken, agentToken };
   }
   const api = await openAdminClient(context.host);

@@ -4,9 +4,9 @@ import { PROVIDERS } from "../../plan/choice.ts";
 import { renderResolvConf } from "../../render/k3s.ts";
 import { PATHS, UNITS } from "../../settings.ts";
 import { saveSnapshot } from "../etcd/etcd.ts";
-import { makeRoom } from "../etcd/make-room.ts";
-import { makeContext, RESET_TIMEOUT_MS, type DistributionOptions } from "../options.ts";
-import { knownPlacement } from "../kubeadm/machine.ts";
+import { reclaimSpace } from "../etcd/reclaim-space.ts";
+import { createContext, RESET_TIMEOUT_MS, type DistributionOptions } from "../options.ts";
+import { readPlacement } from "../kubeadm/host-setup.ts";
 import { flush } from "../host/flush.ts";
 import { HostRepair } from "../repair/host-repair.ts";
 import { ShutdownPods } from "../repair/shutdown-pods.ts";
@@ -15,21 +15,21 @@ import { endReadmission, kubeletAccess, readmit } from "./agent-access.ts";
 import { certificateState, renewCertificates } from "./certificates.ts";
 import { issueKubeconfig, mintCredentials } from "./credentials.ts";
 import { initServer, joinServer, joinWorker, promote } from "./join.ts";
-import { buryLost, demote, removeMember, removeVoter } from "./leave.ts";
-import { lookAtK3s, openEtcd, prepareK3s, refreshAccess } from "./machine.ts";
+import { removeFailedServer, demote, removeMember, removeVoter } from "./leave.ts";
+import { detectK3sRole, openEtcd, prepareK3s, refreshAccess } from "./host-setup.ts";
 import { halt, reset, withdraw } from "./reset.ts";
 import { registerAgain, restart, resume } from "./restart.ts";
 import { restore } from "./restore.ts";
-import { setAside } from "./set-aside.ts";
+import { archiveControlPlane } from "./archive.ts";
 import { isRestartPending } from "./unit.ts";
 import { readVersions, upgrade } from "./upgrade.ts";
 
 /** Creates the k3s driver. k3s is one binary that runs as a server or an agent, with an embedded container runtime and etcd. */
 export function k3sDistribution(options: DistributionOptions): Distribution {
-  const context = makeContext(options, prepareK3s);
+  const context = createContext(options, prepareK3s);
   const shutdownPods = new ShutdownPods(context);
   const repair = new HostRepair(context, {
-    units: async () => [UNITS.balancer, (await lookAtK3s(context)).unit],
+    units: async () => [UNITS.balancer, (await detectK3sRole(context)).unit],
     files: async () => ({ [K3S.resolvConf]: renderResolvConf(await context.host.inspect()) }),
   });
   return {
@@ -41,20 +41,21 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     joinServer: (request, signal) => joinServer(context, request, signal),
     joinWorker: (request, signal) => joinWorker(context, request, signal),
     repair: (openPorts, signal, mayLackRules) =>
-      repair.round(openPorts, signal, mayLackRules).then(() => refreshAccess(context)),
+      repair.reconcile(openPorts, signal, mayLackRules).then(() => refreshAccess(context)),
     nameservers: async () => (await context.host.inspect()).nameservers,
     promote: (request, signal) => promote(context, request, signal),
     demote: (signal) => demote(context, signal),
     removeMember: (nodeName, signal) => removeMember(context, nodeName, signal),
-    bury: (lost, signal) => buryLost(context, lost, signal),
+    bury: (lost, signal) => removeFailedServer(context, lost, signal),
     removeVoter: (nodeName, signal) => removeVoter(context, nodeName, signal),
-    setAside: (signal) => setAside(context, signal),
+    setAside: (signal) => archiveControlPlane(context, signal),
     makeRoom: async (signal) =>
-      makeRoom(await openEtcd(context, await knownPlacement(context)), context.logger, signal),
-    snapshot: async (path, signal) => saveSnapshot(context, (await lookAtK3s(context)).etcd, path, signal),
+      reclaimSpace(await openEtcd(context, await readPlacement(context)), context.logger, signal),
+    snapshot: async (path, signal) =>
+      saveSnapshot(context, (await detectK3sRole(context)).etcd, path, signal),
     restore: (request, signal) => restore(context, request, signal),
     setServers: (placement) =>
-      context.balancer.point(placement, AbortSignal.timeout(30_000 * options.host.patience)),
+      context.balancer.configure(placement, AbortSignal.timeout(30_000 * options.host.patience)),
     credentials: (role, signal) => mintCredentials(context, role, signal),
     certificates: () => certificateState(context),
     renewCertificates: (signal) => renewCertificates(context, signal),
@@ -64,11 +65,11 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     readmit: (request, signal) => readmit(context, request, signal),
     endReadmission: () => endReadmission(context),
     flush: () => flush(context),
-    removeShutdownPods: (signal) => shutdownPods.round(signal),
+    removeShutdownPods: (signal) => shutdownPods.reconcile(signal),
     registerAnew: (signal) => registerAgain(context, signal),
     loadImages: (signal) => prepareK3s(context, signal),
     upgrade: (part, signal) => upgrade(context, part, signal),
-    status: async (signal) => readStatus(context, await lookAtK3s(context), signal),
+    status: async (signal) => readStatus(context, await detectK3sRole(context), signal),
     withdraw: (servers, signal) => withdraw(context, servers, signal),
     reset: (signal) =>
       reset(

@@ -14,10 +14,10 @@ import { renderAgentConfig, renderServerConfig } from "../../render/k3s.ts";
 import { PATHS } from "../../settings.ts";
 import { applyClusterDns } from "../kubeadm/cluster-dns.ts";
 import type { Context } from "../context.ts";
-import { readOwn } from "../kubeadm/credentials.ts";
+import { readServerFile } from "../kubeadm/credentials.ts";
 import { openAdminClient } from "../admin-client.ts";
-import { ownApiServer } from "../kubeadm/own-api-server.ts";
-import { adoptAccess, keepToken, newToken, openEtcd, readyMachine } from "./machine.ts";
+import { waitForLocalApiServer } from "../kubeadm/wait-for-local-api-server.ts";
+import { copyAdminAccess, writeToken, newToken, openEtcd, prepareNode } from "./host-setup.ts";
 import { markConfigurationApplied, startK3s, stopK3s } from "./unit.ts";
 
 /** k3s checks every 15 s whether a learner has caught up, and removes one that has not done so within minutes. */
@@ -30,18 +30,18 @@ export async function initServer(
 ): Promise<void> {
   const { host } = context;
   const self = { nodeName: request.nodeName, address: request.meshAddress };
-  await readyMachine(context, { ...request, servers: withServer(request.servers, self) }, signal);
+  await prepareNode(context, { ...request, servers: withServer(request.servers, self) }, signal);
   const serverToken = newToken(context);
   // Use the short token format, because the CA whose hash is in the secure format does not exist yet.
-  await keepToken(context, K3S.serverToken, serverToken);
-  await keepToken(context, K3S.agentToken, newToken(context));
+  await writeToken(context, K3S.serverToken, serverToken);
+  await writeToken(context, K3S.agentToken, newToken(context));
   await host.writeFile(K3S.config, renderServerConfig(request, "found", host.patience), 0o600);
   await startK3s(context, "server", signal);
-  await ownApiServer(context, request, signal, K3S.serverCa);
-  await adoptAccess(context);
+  await waitForLocalApiServer(context, request, signal, K3S.serverCa);
+  await copyAdminAccess(context);
   // From its next start on, this server joins an existing cluster and never initializes a new one.
-  const ca = await readOwn(context, PATHS.caCertificate);
-  await keepToken(context, K3S.serverToken, secureServerToken(ca, serverToken));
+  const ca = await readServerFile(context, PATHS.caCertificate);
+  await writeToken(context, K3S.serverToken, secureServerToken(ca, serverToken));
   await host.writeFile(K3S.config, renderServerConfig(request, "join", host.patience), 0o600);
   await markConfigurationApplied(context);
   const api = await openAdminClient(host);
@@ -60,7 +60,7 @@ export async function joinServer(
   signal: AbortSignal,
 ): Promise<void> {
   const credentials = k3sServerCredentials(request);
-  await readyMachine(context, request, signal);
+  await prepareNode(context, request, signal);
   await becomeServer(context, request, credentials, signal);
 }
 
@@ -70,7 +70,7 @@ export async function joinWorker(
   signal: AbortSignal,
 ): Promise<void> {
   const credentials = workerCredentials(request, "k3s");
-  await readyMachine(context, request, signal);
+  await prepareNode(context, request, signal);
   await context.host.writeFile(PATHS.caCertificate, credentials.caCertificate, 0o644);
   await becomeWorker(context, request, secureToken(credentials.caCertificate, credentials.token), signal);
 }
@@ -82,7 +82,7 @@ export async function promote(
   signal: AbortSignal,
 ): Promise<void> {
   const credentials = k3sServerCredentials(request);
-  await readyMachine(context, request, signal);
+  await prepareNode(context, request, signal);
   await stopK3s(context, "worker", signal);
   await becomeServer(context, request, credentials, signal);
   await context.host.remove(K3S.joinToken);
@@ -95,7 +95,7 @@ export async function becomeWorker(
   token: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await keepToken(context, K3S.joinToken, token);
+  await writeToken(context, K3S.joinToken, token);
   await context.host.writeFile(K3S.config, renderAgentConfig(placement), 0o600);
   await startK3s(context, "worker", signal);
 }
@@ -106,13 +106,13 @@ async function becomeServer(
   { caCertificate, serverToken, agentToken }: K3sServerCredentials,
   signal: AbortSignal,
 ): Promise<void> {
-  await keepToken(context, K3S.serverToken, secureServerToken(caCertificate, serverToken));
-  await keepToken(context, K3S.agentToken, agentToken);
+  await writeToken(context, K3S.serverToken, secureServerToken(caCertificate, serverToken));
+  await writeToken(context, K3S.agentToken, agentToken);
   const config = renderServerConfig(request, "join", context.host.patience);
   await context.host.writeFile(K3S.config, config, 0o600);
   await startK3s(context, "server", signal);
-  await ownApiServer(context, request, signal, K3S.serverCa);
-  await adoptAccess(context);
+  await waitForLocalApiServer(context, request, signal, K3S.serverCa);
+  await copyAdminAccess(context);
   await becomeVoter(context, request, signal);
 }
 

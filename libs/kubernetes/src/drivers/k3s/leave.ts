@@ -1,24 +1,24 @@
 import { RESOURCES, type KubeClient } from "@cluster-os/kube";
-import type { LostMember, NodePlacement } from "../../distribution.ts";
+import type { FailedMember, NodePlacement } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { K3S, K3S_BOOTSTRAP_GROUP, K3S_SERVER_ANNOTATIONS, K3S_SERVER_LABELS } from "../../k3s-settings.ts";
 import { memberOf, withoutServer } from "../../plan/etcd.ts";
 import { secureToken } from "../../plan/k3s.ts";
 import { PATHS } from "../../settings.ts";
-import { bury } from "../etcd/bury.ts";
+import { removeDeadMember } from "../etcd/remove-dead-member.ts";
 import type { Context } from "../context.ts";
-import { mintBootstrapToken, readOwn } from "../kubeadm/credentials.ts";
-import { findHeir, leaveEtcd, moveLeadership } from "../etcd/leave.ts";
+import { mintBootstrapToken, readServerFile } from "../kubeadm/credentials.ts";
+import { findSuccessor, leaveEtcd, moveLeadership } from "../etcd/leave.ts";
 import { openAdminClient } from "../admin-client.ts";
 import { deleteNode, forceDeletePodsOn, ignoreNotFound, nodeAddress, patchNode } from "../nodes.ts";
-import { knownPlacement } from "../kubeadm/machine.ts";
+import { readPlacement } from "../kubeadm/host-setup.ts";
 import { becomeWorker } from "./join.ts";
-import { openEtcd } from "./machine.ts";
+import { openEtcd } from "./host-setup.ts";
 import { stopK3s } from "./unit.ts";
 
 /** Permanently removes another node. Runs on a ready server. */
 export async function removeMember(context: Context, nodeName: string, signal: AbortSignal): Promise<void> {
-  const etcd = await openEtcd(context, await knownPlacement(context));
+  const etcd = await openEtcd(context, await readPlacement(context));
   const api = await openAdminClient(context.host);
   const address = await nodeAddress(api, nodeName, signal);
   const member = memberOf(await etcd.members(signal), { nodeName, address });
@@ -29,17 +29,21 @@ export async function removeMember(context: Context, nodeName: string, signal: A
   await forceDeletePodsOn(api, nodeName, signal);
 }
 
-export async function buryLost(context: Context, failed: LostMember, signal: AbortSignal): Promise<boolean> {
-  const etcd = await openEtcd(context, await knownPlacement(context));
+export async function removeFailedServer(
+  context: Context,
+  failed: FailedMember,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const etcd = await openEtcd(context, await readPlacement(context));
   const api = await openAdminClient(context.host);
-  const isDone = await bury({ api, etcd }, failed, signal);
+  const isDone = await removeDeadMember({ api, etcd }, failed, signal);
   if (isDone) await deletePassword(api, failed.nodeName, signal);
   return isDone;
 }
 
 /** Removes another node's etcd member, but keeps its Node and pods. */
 export async function removeVoter(context: Context, nodeName: string, signal: AbortSignal): Promise<void> {
-  const etcd = await openEtcd(context, await knownPlacement(context));
+  const etcd = await openEtcd(context, await readPlacement(context));
   const api = await openAdminClient(context.host);
   const address = await nodeAddress(api, nodeName, signal);
   const member = memberOf(await etcd.members(signal), { nodeName, address });
@@ -54,23 +58,23 @@ async function deletePassword(api: KubeClient, nodeName: string, signal: AbortSi
 
 /** Demotes this server to a worker in place. */
 export async function demote(context: Context, signal: AbortSignal): Promise<void> {
-  const placement = await knownPlacement(context);
+  const placement = await readPlacement(context);
   const { nodeName, meshAddress } = placement;
   // Open both clients first. The certificates are wiped below, and the clients keep them in memory.
   const etcd = await openEtcd(context, placement);
   const api = await openAdminClient(context.host);
-  const ca = await readOwn(context, PATHS.caCertificate);
+  const ca = await readServerFile(context, PATHS.caCertificate);
   const members = await etcd.members(signal);
   const member = memberOf(members, { nodeName, address: meshAddress });
   const others = withoutServer(await context.balancer.servers(), nodeName);
-  const nextLeader = member && (await findHeir(etcd, members, member, signal));
+  const nextLeader = member && (await findSuccessor(etcd, members, member, signal));
   if (others.length === 0 || (member && !nextLeader)) {
     throw new KubernetesError(
       `${nodeName} cannot be demoted: no other server could take over. Add one first`,
     );
   }
   if (member && nextLeader) await moveLeadership(etcd, member, nextLeader, signal);
-  await context.balancer.point({ ...placement, servers: others }, signal);
+  await context.balancer.configure({ ...placement, servers: others }, signal);
   const token = await mintBootstrapToken(
     context,
     api,

@@ -3,11 +3,11 @@ import { K3S } from "../../k3s-settings.ts";
 import { memberUrl } from "../../plan/k3s.ts";
 import { attempt, type Context } from "../context.ts";
 import { execute } from "../host/programs.ts";
-import { giveVoteBack } from "../etcd/give-vote-back.ts";
-import { knownPlacement } from "../kubeadm/machine.ts";
-import { FOLDERS, forgetPlacement, unmountBelow } from "../kubeadm/reset.ts";
-import { etcdAccess } from "./machine.ts";
-import { startK3sUnattended, stopK3s } from "./unit.ts";
+import { withdrawMember } from "../etcd/withdraw-member.ts";
+import { readPlacement } from "../kubeadm/host-setup.ts";
+import { STATE_DIRECTORIES, removePlacement, unmountBelow } from "../kubeadm/reset.ts";
+import { etcdAccess } from "./host-setup.ts";
+import { startK3sNoWait, stopK3s } from "./unit.ts";
 
 /** See {@link withdrawMember}. */
 export async function withdraw(
@@ -19,9 +19,9 @@ export async function withdraw(
   const [token, config] = await Promise.all([host.readFile(K3S.serverToken), host.readFile(K3S.config)]);
   // A server that has not finished initializing the cluster is the only etcd member.
   if (token === undefined || config === undefined || /^cluster-init: true$/m.test(config)) return;
-  const etcd = etcdAccess(await knownPlacement(context));
-  const start = (): Promise<void> => startK3sUnattended(context, "server", "start", signal);
-  await giveVoteBack(context, { etcd, urlAt: memberUrl, start }, servers, signal);
+  const etcd = etcdAccess(await readPlacement(context));
+  const start = (): Promise<void> => startK3sNoWait(context, "server", "start", signal);
+  await withdrawMember(context, { etcd, urlAt: memberUrl, start }, servers, signal);
 }
 
 /** Wipes the state that init or join created. Keeps the image archives, the balancer and its server list. */
@@ -30,13 +30,20 @@ export async function reset(context: Context, signal: AbortSignal): Promise<void
   await halt(context, signal);
   await unmountBelow(context, K3S.run, signal);
   await unmountBelow(context, K3S.data, signal);
-  await unmountBelow(context, FOLDERS[0], signal);
+  await unmountBelow(context, STATE_DIRECTORIES[0], signal);
   for (const name of await host.list(K3S.agent))
     if (`${K3S.agent}/${name}` !== K3S.images) await host.remove(`${K3S.agent}/${name}`);
-  for (const directory of [K3S.server, K3S.configFolder, K3S.nodeFolder, K3S.tokens, K3S.run, ...FOLDERS])
+  for (const directory of [
+    K3S.server,
+    K3S.configFolder,
+    K3S.nodeFolder,
+    K3S.tokens,
+    K3S.run,
+    ...STATE_DIRECTORIES,
+  ])
     await host.empty(directory);
   await attempt(context, "ip", ["link", "delete", "cni0"], signal);
-  await forgetPlacement(context, signal);
+  await removePlacement(context, signal);
 }
 
 /** Stops k3s and its containers. Changes no files. */

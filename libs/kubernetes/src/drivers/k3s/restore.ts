@@ -5,8 +5,8 @@ import { renderServerConfig } from "../../render/k3s.ts";
 import type { Context } from "../context.ts";
 import { flush } from "../host/flush.ts";
 import { execute } from "../host/programs.ts";
-import { knownPlacement } from "../kubeadm/machine.ts";
-import { hasEtcdData, lookAtK3s, readyMachine } from "./machine.ts";
+import { readPlacement } from "../kubeadm/host-setup.ts";
+import { hasEtcdData, detectK3sRole, prepareNode } from "./host-setup.ts";
 import { restart } from "./restart.ts";
 import { stopK3s } from "./unit.ts";
 
@@ -25,13 +25,13 @@ export async function restore(
   signal: AbortSignal,
 ): Promise<void> {
   const { host } = context;
-  if ((await lookAtK3s(context)).kind !== "server")
+  if ((await detectK3sRole(context)).kind !== "server")
     throw new KubernetesError("this node has no control plane to restore");
   if (source.kind === "own" && !(await hasEtcdData(context)))
     throw new KubernetesError("this server has no etcd data");
-  const placement = await knownPlacement(context);
+  const placement = await readPlacement(context);
   // After a reboot, a restore continues without `resume`.
-  await readyMachine(context, { ...placement, servers: await context.balancer.servers() }, signal);
+  await prepareNode(context, { ...placement, servers: await context.balancer.servers() }, signal);
   if ((await host.readFile(RESTORED)) !== id) {
     await stopK3s(context, "server", signal);
     await host.writeFile(CONFIG, renderServerConfig(placement, "found", host.patience), 0o600);

@@ -33,7 +33,7 @@ export async function startK3s(context: Context, kind: Kind, signal: AbortSignal
 export async function startAndWait(context: Context, kind: Kind, signal: AbortSignal): Promise<void> {
   const unit = K3S_UNITS[kind];
   const { patience } = context.host;
-  await startK3sUnattended(context, kind, "start", signal);
+  await startK3sNoWait(context, kind, "start", signal);
   try {
     const wait = { what: unit, timeoutMs: START_TIMEOUT_MS * patience, everyMs: 500 * patience, signal };
     await waitFor(() => isUp(context, kind, signal), wait);
@@ -44,7 +44,7 @@ export async function startAndWait(context: Context, kind: Kind, signal: AbortSi
 }
 
 /** Starts k3s without waiting. After a power cut, a server becomes ready only once a majority of servers are running. */
-export async function startK3sUnattended(
+export async function startK3sNoWait(
   context: Context,
   kind: Kind,
   verb: "start" | "restart",

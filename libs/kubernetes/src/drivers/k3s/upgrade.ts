@@ -2,14 +2,14 @@ import type { KubernetesVersions, UpgradePart } from "../../distribution.ts";
 import { K3S } from "../../k3s-settings.ts";
 import type { Context } from "../context.ts";
 import { installedVersion } from "../kubeadm/version.ts";
-import { lookAtK3s, prepareK3s } from "./machine.ts";
+import { detectK3sRole, prepareK3s } from "./host-setup.ts";
 import { restart } from "./restart.ts";
 
 /** See {@link Distribution.versions}. All k3s components are one binary, so they have the same version. */
 export async function readVersions(context: Context): Promise<KubernetesVersions> {
   const installed = await installedVersion(context, K3S.version);
   const running = (await context.host.readFile(K3S.runningVersion))?.trim();
-  const { kind } = await lookAtK3s(context);
+  const { kind } = await detectK3sRole(context);
   return { installed, controlPlane: kind === "server" ? (running ?? "") : undefined, kubelet: running };
 }
 
@@ -19,7 +19,7 @@ export async function upgrade(context: Context, part: UpgradePart, signal: Abort
   const { installed, controlPlane, kubelet } = await readVersions(context);
   const isDue = part === "kubelet" || controlPlane !== undefined;
   if (!isDue || kubelet === installed) return;
-  const { kind } = await lookAtK3s(context);
+  const { kind } = await detectK3sRole(context);
   if (kind === "none") return;
   await prepareK3s(context, signal);
   await restart(context, signal);

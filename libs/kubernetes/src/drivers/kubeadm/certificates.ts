@@ -3,20 +3,20 @@ import { z } from "zod";
 import { KubernetesError } from "../../errors.ts";
 import {
   certificateOfKubeconfig,
-  endOfCertificate,
-  judgeCertificates,
+  certificateExpiry,
+  evaluateCertificates,
   type CertificateState,
 } from "../../plan/certificates.ts";
 import { renderRenewalConfiguration } from "../../render/kubeadm.ts";
 import { stampOf, withStamp } from "../../render/stamp.ts";
 import { CONTROL_PLANE_PODS, PATHS } from "../../settings.ts";
 import { runningContainers } from "./containers.ts";
-import { kubeadm, together, type Context } from "../context.ts";
-import { readOwn } from "./credentials.ts";
-import { knownPlacement } from "./machine.ts";
+import { kubeadm, runConcurrently, type Context } from "../context.ts";
+import { readServerFile } from "./credentials.ts";
+import { readPlacement } from "./host-setup.ts";
 import { installedVersion } from "./version.ts";
-import { ownApiServer } from "./own-api-server.ts";
-import { ownEtcd } from "../etcd/own-etcd.ts";
+import { waitForLocalApiServer } from "./wait-for-local-api-server.ts";
+import { waitForLocalEtcd } from "../etcd/wait-for-local-etcd.ts";
 import { flush } from "../host/flush.ts";
 import { withSecretFile } from "../host/secret-files.ts";
 import { replaceManifest } from "./static-pods.ts";
@@ -66,22 +66,22 @@ export async function certificateState(context: Context): Promise<CertificateSta
   const { host, clock, certificateLifeMs } = context;
   if ((await host.readFile(`${PATHS.manifests}/kube-apiserver.yaml`)) === undefined) return "current";
   if ((await host.readFile(RENEWAL_JOURNAL)) !== undefined) return "begun";
-  const expiries = (await readCertificates(context)).map(endOfCertificate);
-  return judgeCertificates(expiries, { wallTime: clock.wallTime(), lifeMs: certificateLifeMs() });
+  const expiries = (await readCertificates(context)).map(certificateExpiry);
+  return evaluateCertificates(expiries, { wallTime: clock.wallTime(), lifeMs: certificateLifeMs() });
 }
 
 /** Renews all certificates, and restarts the control-plane components in order so that they load them. */
 export async function renewCertificates(context: Context, signal: AbortSignal): Promise<void> {
   const { host } = context;
-  const placement = await knownPlacement(context);
+  const placement = await readPlacement(context);
   const saved = await host.readFile(RENEWAL_JOURNAL);
   if (saved !== "{}")
     await renewFiles(context, saved === undefined ? undefined : Backup.parse(JSON.parse(saved)), signal);
   await restart(context, "etcd", signal);
-  await ownEtcd(context, placement.nodeName, signal);
+  await waitForLocalEtcd(context, placement.nodeName, signal);
   await restart(context, "kube-apiserver", signal);
-  await ownApiServer(context, placement, signal);
-  await together(
+  await waitForLocalApiServer(context, placement, signal);
+  await runConcurrently(
     signal,
     (both) => restart(context, "kube-controller-manager", both),
     (both) => restart(context, "kube-scheduler", both),
@@ -101,7 +101,7 @@ async function renewFiles(context: Context, saved: Backup | undefined, signal: A
   await host.writeFile(RENEWAL_JOURNAL, JSON.stringify(before), 0o600);
   const configuration = renderRenewalConfiguration(
     await installedVersion(context),
-    await knownPlacement(context),
+    await readPlacement(context),
     context.certificateLifeMs(),
   );
   try {
@@ -148,8 +148,10 @@ async function certificatesOf(
   context: Context,
   pod: (typeof CONTROL_PLANE_PODS)[number],
 ): Promise<readonly string[]> {
-  const certificates = PAIRS[pod].map((pair) => readOwn(context, `${pair}.crt`));
-  const access = KUBECONFIGS[pod].map(async (path) => certificateOfKubeconfig(await readOwn(context, path)));
+  const certificates = PAIRS[pod].map((pair) => readServerFile(context, `${pair}.crt`));
+  const access = KUBECONFIGS[pod].map(async (path) =>
+    certificateOfKubeconfig(await readServerFile(context, path)),
+  );
   return Promise.all([...certificates, ...access]);
 }
 
@@ -161,7 +163,7 @@ async function restart(
 ): Promise<void> {
   const { host } = context;
   const before = await runningContainers(context, [pod], signal);
-  const manifest = await readOwn(context, `${PATHS.manifests}/${pod}.yaml`);
+  const manifest = await readServerFile(context, `${PATHS.manifests}/${pod}.yaml`);
   const stamped = withStamp(manifest, stampOf(await certificatesOf(context, pod)));
   if (stamped === manifest) return;
   await replaceManifest(host, pod, stamped);

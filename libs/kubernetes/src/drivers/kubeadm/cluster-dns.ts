@@ -1,7 +1,7 @@
 import type { KubeClient } from "@cluster-os/kube";
 import type { NetworkPlan } from "../../distribution.ts";
 import { renderClusterDns } from "../../render/coredns.ts";
-import { patientPods } from "../../render/patient-pods.ts";
+import { scalePodTimeouts } from "../../render/scale-pod-timeouts.ts";
 import type { Context } from "../context.ts";
 import { applyObject } from "../admin-client.ts";
 
@@ -13,6 +13,6 @@ export async function applyClusterDns(
   signal: AbortSignal,
 ): Promise<void> {
   const { nameservers } = await host.inspect();
-  const objects = patientPods(renderClusterDns(plan, nameservers), host.patience);
+  const objects = scalePodTimeouts(renderClusterDns(plan, nameservers), host.patience);
   for (const object of objects) await applyObject(api, object, signal);
 }

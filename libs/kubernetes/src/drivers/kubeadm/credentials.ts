@@ -8,7 +8,7 @@ import { PATHS } from "../../settings.ts";
 import { kubeadm, type Context } from "../context.ts";
 import { execute } from "../host/programs.ts";
 import { applyObject, openAdminClient } from "../admin-client.ts";
-import { knownPlacement } from "./machine.ts";
+import { readPlacement } from "./host-setup.ts";
 import { installedVersion } from "./version.ts";
 import { bootstrapToken, certificateKey, withSecretFile } from "../host/secret-files.ts";
 
@@ -25,13 +25,13 @@ export async function mintCredentials(
 ): Promise<JoinCredentials> {
   const distribution = "kubeadm";
   const api = await openAdminClient(context.host);
-  const caCertificate = await readOwn(context, PATHS.caCertificate);
+  const caCertificate = await readServerFile(context, PATHS.caCertificate);
   const token = await mintBootstrapToken(context, api, { role, group: BOOTSTRAP_GROUP }, signal);
   if (role === "worker") return { distribution, role, token, caCertificate };
   const key = certificateKey(context.rng);
   const configuration = renderUploadCertsConfiguration(
     await installedVersion(context),
-    await knownPlacement(context),
+    await readPlacement(context),
     key,
   );
   await withSecretFile(context, "upload-certs.yaml", configuration, (path) =>
@@ -42,7 +42,7 @@ export async function mintCredentials(
       signal,
     ),
   );
-  const secretsKey = readSecretsKey(await readOwn(context, PATHS.secretsEncryption));
+  const secretsKey = readSecretsKey(await readServerFile(context, PATHS.secretsEncryption));
   return { distribution, role, token, caCertificate, certificateKey: key, secretsKey };
 }
 
@@ -68,7 +68,7 @@ export async function issueKubeconfig(
   request: KubeconfigRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  const { addressPlan } = await knownPlacement(context);
+  const { addressPlan } = await readPlacement(context);
   const kubeconfig = await withSecretFile(
     context,
     "cluster.yaml",
@@ -89,7 +89,7 @@ export async function issueKubeconfig(
 }
 
 /** Reads a file that every server has. Throws if it is missing. */
-export async function readOwn({ host }: Context, path: string): Promise<string> {
+export async function readServerFile({ host }: Context, path: string): Promise<string> {
   const content = await host.readFile(path);
   if (content === undefined) throw new KubernetesError(`${path} does not exist: this node is not a server`);
   return content;

@@ -14,19 +14,19 @@ import { Etcd, KUBEADM_ETCD, saveSnapshot } from "../etcd/etcd.ts";
 import { halt } from "./halt.ts";
 import { initServer, joinServer, joinWorker, promote } from "./join.ts";
 import { endReadmission, kubeletAccess, readmit } from "./kubelet-access.ts";
-import { buryLost, demote, removeMember, removeVoter } from "./leave.ts";
-import { placeKubeadm, prepareRuntime } from "./machine.ts";
-import { makeRoom } from "../etcd/make-room.ts";
-import { makeContext, RESET_TIMEOUT_MS, type DistributionOptions } from "../options.ts";
+import { removeFailedServer, demote, removeMember, removeVoter } from "./leave.ts";
+import { configureKubeadmHost, prepareRuntime } from "./host-setup.ts";
+import { reclaimSpace } from "../etcd/reclaim-space.ts";
+import { createContext, RESET_TIMEOUT_MS, type DistributionOptions } from "../options.ts";
 import { reset, withdraw } from "./reset.ts";
 import { restore } from "./restore.ts";
-import { setAside } from "./set-aside.ts";
-import { lookAtMachine, readStatus } from "../status.ts";
+import { archiveControlPlane } from "./archive.ts";
+import { detectKubeadmRole, readStatus } from "../status.ts";
 import { loadImages, readVersions, upgrade } from "./upgrade.ts";
 
 /** Creates the kubeadm driver for upstream Kubernetes: static pods on servers, and a kubelet and a balancer on every node. */
 export function kubeadmDistribution(options: DistributionOptions): Distribution {
-  const context = makeContext(options, prepareRuntime);
+  const context = createContext(options, prepareRuntime);
   const { balancer, prepare } = context;
   const shutdownPods = new ShutdownPods(context);
   const repair = new HostRepair(context, {
@@ -42,21 +42,22 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     initServer: (request, signal) => initServer(context, request, signal),
     joinServer: (request, signal) => joinServer(context, request, signal),
     joinWorker: (request, signal) => joinWorker(context, request, signal),
-    repair: (openPorts, signal, mayLackRules) => repair.round(openPorts, signal, mayLackRules),
+    repair: (openPorts, signal, mayLackRules) => repair.reconcile(openPorts, signal, mayLackRules),
     nameservers: async () => (await context.host.inspect()).nameservers,
     promote: (request, signal) => promote(context, request, signal),
     demote: (signal) => demote(context, signal),
     removeMember: (nodeName, signal) => removeMember(context, nodeName, signal),
-    bury: (failed, signal) => buryLost(context, failed, signal),
+    bury: (failed, signal) => removeFailedServer(context, failed, signal),
     removeVoter: (nodeName, signal) => removeVoter(context, nodeName, signal),
-    setAside: (signal) => setAside(context, signal),
+    setAside: (signal) => archiveControlPlane(context, signal),
     makeRoom: async (signal) => {
       const etcd = await Etcd.open(context.host, KUBEADM_ETCD);
-      if (etcd) await makeRoom(etcd, context.logger, signal);
+      if (etcd) await reclaimSpace(etcd, context.logger, signal);
     },
     snapshot: (path, signal) => saveSnapshot(context, KUBEADM_ETCD, path, signal),
     restore: (request, signal) => restore(context, request, signal),
-    setServers: (placement) => balancer.point(placement, AbortSignal.timeout(30_000 * options.host.patience)),
+    setServers: (placement) =>
+      balancer.configure(placement, AbortSignal.timeout(30_000 * options.host.patience)),
     credentials: (role, signal) => mintCredentials(context, role, signal),
     certificates: () => certificateState(context),
     renewCertificates: (signal) => renewCertificates(context, signal),
@@ -64,11 +65,11 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     readmit: (request, signal) => readmit(context, request, signal),
     endReadmission: () => endReadmission(context),
     flush: () => flush(context),
-    removeShutdownPods: (signal) => shutdownPods.round(signal),
+    removeShutdownPods: (signal) => shutdownPods.reconcile(signal),
     registerAnew: (signal) => systemctl(context, "restart", UNITS.kubelet, signal),
     loadImages: (signal) => loadImages(context, signal),
     upgrade: (part, signal) => upgrade(context, part, signal),
-    status: async (signal) => readStatus(context, await lookAtMachine(context), signal),
+    status: async (signal) => readStatus(context, await detectKubeadmRole(context), signal),
     withdraw: (servers, signal) => withdraw(context, servers, signal),
     reset: (signal) =>
       reset(
@@ -79,12 +80,12 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     adminKubeconfig: () => PATHS.adminKubeconfig,
     issueKubeconfig: (request, signal) => issueKubeconfig(context, request, signal),
     resume: async (placement, signal) => {
-      if ((await lookAtMachine(context)).kind === "none") {
+      if ((await detectKubeadmRole(context)).kind === "none") {
         throw new KubernetesError("nothing to resume: Kubernetes was not set up on this node, or was reset");
       }
       await prepare(signal);
-      await placeKubeadm(context, placement, signal);
-      await balancer.point(placement, signal);
+      await configureKubeadmHost(context, placement, signal);
+      await balancer.configure(placement, signal);
       await chooseCorruptionCheck(context, placement, signal);
       await systemctl(context, "start", UNITS.kubelet, signal);
     },

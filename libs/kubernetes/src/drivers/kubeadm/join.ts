@@ -14,13 +14,13 @@ import { renderInitConfiguration, renderJoinConfiguration } from "../../render/k
 import { renderSecretsEncryption } from "../../render/secrets.ts";
 import { LABELS_OF_SERVERS, PATHS } from "../../settings.ts";
 import { applyClusterDns } from "./cluster-dns.ts";
-import { kubeadm, together, type Context } from "../context.ts";
+import { kubeadm, runConcurrently, type Context } from "../context.ts";
 import { joinEtcd } from "../etcd/join.ts";
-import { ownApiServer } from "./own-api-server.ts";
+import { waitForLocalApiServer } from "./wait-for-local-api-server.ts";
 import { openAdminClient } from "../admin-client.ts";
 import { patchNode } from "../nodes.ts";
 import { pointKubeletAtBalancer } from "./leave.ts";
-import { placeKubeadm } from "./machine.ts";
+import { configureKubeadmHost } from "./host-setup.ts";
 import { bootstrapToken, withSecretFile } from "../host/secret-files.ts";
 import { installedVersion } from "./version.ts";
 
@@ -46,7 +46,7 @@ export async function initServer(
       context.certificateLifeMs(),
     ),
     (path) =>
-      together(
+      runConcurrently(
         signal,
         (both) => kubeadm(context, "init", ["init", "--config", path], both),
         (both) => registerEarly(context, request, path, both),
@@ -87,7 +87,7 @@ async function registerEarly(
   configPath: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await ownApiServer(context, placement, signal);
+  await waitForLocalApiServer(context, placement, signal);
   await kubeadm(
     context,
     "init-kubelet",
@@ -122,7 +122,7 @@ async function becomeServer(
   await host.writeFile(PATHS.secretsEncryption, renderSecretsEncryption(credentials.secretsKey), 0o600);
   // kubeadm's etcd health check would consider this node's unfinished member unhealthy.
   const phases = [...skipped, "check-etcd", "etcd-join", "control-plane-join", "wait-control-plane"];
-  await together(
+  await runConcurrently(
     signal,
     (both) =>
       kubeadmJoin(context, operation, request, credentials, [`--skip-phases=${phases.join(",")}`], both),
@@ -137,7 +137,7 @@ async function becomeServer(
     everyMs: 500 * host.patience,
     signal,
   });
-  await ownApiServer(context, request, signal);
+  await waitForLocalApiServer(context, request, signal);
   // Since Kubernetes 1.35, kubeadm points the kubelet at the local API server, so the two would fail together.
   await pointKubeletAtBalancer(context, request.meshAddress, signal);
 }
@@ -166,6 +166,8 @@ async function kubeadmJoin(
 async function prepareNode(context: Context, placement: NodePlacement, signal: AbortSignal): Promise<void> {
   await Promise.all([
     context.prepare(signal),
-    placeKubeadm(context, placement, signal).then(() => context.balancer.point(placement, signal)),
+    configureKubeadmHost(context, placement, signal).then(() =>
+      context.balancer.configure(placement, signal),
+    ),
   ]);
 }

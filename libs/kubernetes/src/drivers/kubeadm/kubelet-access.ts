@@ -1,6 +1,6 @@
 import type { KubeletAccess, ReadmissionRequest } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
-import { endOfCertificate } from "../../plan/certificates.ts";
+import { certificateExpiry } from "../../plan/certificates.ts";
 import { workerCredentials } from "../../plan/credentials.ts";
 import { renderBootstrapKubeconfig } from "../../render/discovery.ts";
 import { PATHS, UNITS } from "../../settings.ts";
@@ -22,7 +22,7 @@ export async function kubeletAccess({ host, clock }: Context): Promise<KubeletAc
   // A server has no such file until its kubelet has created it from kubeadm's credentials.
   if (certificate === undefined) return hasBootstrapConfig ? "asking" : "good";
   // The key is in the same file. An unreadable certificate counts as expired.
-  const hasExpired = endOfCertificate(certificate) <= clock.wallTime();
+  const hasExpired = certificateExpiry(certificate) <= clock.wallTime();
   if (hasExpired) return hasBootstrapConfig ? "asking" : "ended";
   return hasBootstrapConfig ? "granted" : "good";
 }
@@ -50,7 +50,7 @@ export async function readmit(
   }
   // The kubelet ignores an expired certificate, but exits on an unreadable one.
   const certificate = await host.readFile(CERTIFICATE);
-  if (certificate !== undefined && endOfCertificate(certificate) === 0) await host.remove(CERTIFICATE);
+  if (certificate !== undefined && certificateExpiry(certificate) === 0) await host.remove(CERTIFICATE);
   await systemctl(context, "restart", UNITS.kubelet, signal);
 }
 

@@ -1,5 +1,5 @@
 import type { KubeClient } from "@cluster-os/kube";
-import type { LostMember } from "../../distribution.ts";
+import type { FailedMember } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { memberOf, withoutServer } from "../../plan/etcd.ts";
 import {
@@ -10,14 +10,14 @@ import {
   PATHS,
   UNITS,
 } from "../../settings.ts";
-import { bury } from "../etcd/bury.ts";
+import { removeDeadMember } from "../etcd/remove-dead-member.ts";
 import type { Context } from "../context.ts";
 import { systemctl } from "../host/programs.ts";
-import { findHeir, leaveEtcd, moveLeadership } from "../etcd/leave.ts";
+import { findSuccessor, leaveEtcd, moveLeadership } from "../etcd/leave.ts";
 import { Etcd, KUBEADM_ETCD } from "../etcd/etcd.ts";
 import { openAdminClient } from "../admin-client.ts";
 import { deleteNode, forceDeletePod, forceDeletePodsOn, nodeAddress, patchNode } from "../nodes.ts";
-import { knownPlacement } from "./machine.ts";
+import { readPlacement } from "./host-setup.ts";
 import { stopPods } from "./static-pods.ts";
 
 /** Permanently removes another node. Runs on a ready server. */
@@ -34,9 +34,13 @@ export async function removeMember(context: Context, nodeName: string, signal: A
   await forceDeletePodsOn(api, nodeName, signal);
 }
 
-export async function buryLost(context: Context, failed: LostMember, signal: AbortSignal): Promise<boolean> {
+export async function removeFailedServer(
+  context: Context,
+  failed: FailedMember,
+  signal: AbortSignal,
+): Promise<boolean> {
   const [api, etcd] = await openServer(context);
-  return bury({ api, etcd }, failed, signal);
+  return removeDeadMember({ api, etcd }, failed, signal);
 }
 
 /** Removes another node's etcd member, but keeps its Node and pods. */
@@ -49,21 +53,21 @@ export async function removeVoter(context: Context, nodeName: string, signal: Ab
 
 /** Demotes this server to a worker in place. */
 export async function demote(context: Context, signal: AbortSignal): Promise<void> {
-  const placement = await knownPlacement(context);
+  const placement = await readPlacement(context);
   const { nodeName, meshAddress } = placement;
   // Open both clients first. The certificates are wiped below, and the clients keep them in memory.
   const [api, etcd] = await openServer(context);
   const members = await etcd.members(signal);
   const member = memberOf(members, { nodeName, address: meshAddress });
   const others = withoutServer(await context.balancer.servers(), nodeName);
-  const nextLeader = member && (await findHeir(etcd, members, member, signal));
+  const nextLeader = member && (await findSuccessor(etcd, members, member, signal));
   if (others.length === 0 || (member && !nextLeader)) {
     throw new KubernetesError(
       `${nodeName} cannot be demoted: no other server could take over. Add one first`,
     );
   }
   if (member && nextLeader) await moveLeadership(etcd, member, nextLeader, signal);
-  await context.balancer.point({ ...placement, servers: others }, signal);
+  await context.balancer.configure({ ...placement, servers: others }, signal);
   const labels = Object.fromEntries(LABELS_OF_SERVERS.map((label) => [label, null]));
   await patchNode(api, nodeName, { metadata: { labels } }, signal);
   await pointKubeletAtBalancer(context, meshAddress, signal);

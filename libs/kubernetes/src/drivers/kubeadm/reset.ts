@@ -3,15 +3,15 @@ import { describeError } from "@cluster-os/std";
 import type { ServerAddress } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { mountsBelow } from "../../plan/mounts.ts";
-import { CRI_SOCKET, PATHS, RUN_FOLDER, UNITS } from "../../settings.ts";
+import { CRI_SOCKET, PATHS, RUN_DIRECTORY, UNITS } from "../../settings.ts";
 import { attempt, kubeadm, type Context } from "../context.ts";
 import { systemctl } from "../host/programs.ts";
 import { KUBEADM_ETCD } from "../etcd/etcd.ts";
-import { giveVoteBack } from "../etcd/give-vote-back.ts";
-import { closeForwarding, knownPlacement } from "./machine.ts";
+import { withdrawMember } from "../etcd/withdraw-member.ts";
+import { closeForwarding, readPlacement } from "./host-setup.ts";
 
 /** The directories that hold Kubernetes state. A reset empties them but does not remove them, because some are mount points. */
-export const FOLDERS = [
+export const STATE_DIRECTORIES = [
   PATHS.kubeletFolder,
   PATHS.kubeletAdditions,
   PATHS.kubernetes,
@@ -35,7 +35,7 @@ export async function withdraw(
   if (!manifest?.includes("--initial-cluster-state=existing")) return;
   const start = (): Promise<void> => systemctl(context, "start", UNITS.kubelet, signal);
   const urlAt = (address: string): string => `https://${address}:2379`;
-  await giveVoteBack(context, { etcd: KUBEADM_ETCD, urlAt, start }, servers, signal);
+  await withdrawMember(context, { etcd: KUBEADM_ETCD, urlAt, start }, servers, signal);
 }
 
 /** Wipes the state that init or join created. Keeps the images, the balancer and its server list. */
@@ -43,19 +43,19 @@ export async function reset(context: Context, signal: AbortSignal): Promise<void
   await systemctl(context, "stop", UNITS.kubelet, signal, 40_000);
   await stopPods(context, signal);
   await unmountBelow(context, PATHS.kubeletFolder, signal);
-  for (const directory of FOLDERS) await context.host.empty(directory);
-  await context.host.remove(RUN_FOLDER);
+  for (const directory of STATE_DIRECTORIES) await context.host.empty(directory);
+  await context.host.remove(RUN_DIRECTORY);
   // The next cluster may run another version, so its kubelet must come from the package that is installed then.
   await context.host.remove(dirname(PATHS.kubelet));
   // The next cluster may assign this node another pod network, which the old bridge would reject.
   await attempt(context, "ip", ["link", "delete", "cni0"], signal);
-  await forgetPlacement(context, signal);
+  await removePlacement(context, signal);
 }
 
 /** Removes the stored placement and the packet rules for the node's pods. */
-export async function forgetPlacement(context: Context, signal: AbortSignal): Promise<void> {
+export async function removePlacement(context: Context, signal: AbortSignal): Promise<void> {
   if ((await context.host.readFile(PATHS.placement)) === undefined) return;
-  await closeForwarding(context, await knownPlacement(context), signal);
+  await closeForwarding(context, await readPlacement(context), signal);
   await context.host.remove(PATHS.placement);
 }
 

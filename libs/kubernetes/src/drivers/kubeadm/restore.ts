@@ -3,16 +3,16 @@ import type { RestoreRequest, RestoreSource } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { peerUrl } from "../../plan/etcd.ts";
 import { planRestore, restoreArguments, type RestoreObserved } from "../../plan/restore.ts";
-import { CONTROL_PLANE_PODS, PATHS, STATE_FOLDER, UNITS } from "../../settings.ts";
+import { CONTROL_PLANE_PODS, PATHS, STATE_DIRECTORY, UNITS } from "../../settings.ts";
 import type { Context } from "../context.ts";
 import { execute, systemctl } from "../host/programs.ts";
-import { knownPlacement } from "./machine.ts";
-import { collectOwnData } from "../etcd/own-data.ts";
-import { ownApiServer } from "./own-api-server.ts";
-import { moveAside } from "./set-aside.ts";
+import { readPlacement } from "./host-setup.ts";
+import { recoverLocalData } from "../etcd/local-data.ts";
+import { waitForLocalApiServer } from "./wait-for-local-api-server.ts";
+import { moveToArchive } from "./archive.ts";
 import { stopControlPlane } from "./static-pods.ts";
 
-const WORK = `${STATE_FOLDER}/restore`;
+const WORK = `${STATE_DIRECTORY}/restore`;
 const SAVED_MANIFESTS = `${WORK}/manifests`;
 const SOURCE = `${WORK}/source.db`;
 const LOCAL_COPY = `${WORK}/own`;
@@ -31,7 +31,7 @@ export async function restore(
   { id, source }: RestoreRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  const placement = await knownPlacement(context);
+  const placement = await readPlacement(context);
   await startRestore(context, id, source, signal);
   for (;;) {
     const { kind } = planRestore(await observe(context));
@@ -56,7 +56,7 @@ export async function restore(
         break;
       case "start":
         await restoreManifests(context, signal);
-        await ownApiServer(context, placement, signal);
+        await waitForLocalApiServer(context, placement, signal);
         // The remaining files mark the restore as complete.
         for (const path of [SAVED_MANIFESTS, SOURCE]) await context.host.remove(path);
         return;
@@ -88,7 +88,7 @@ async function observe({ host }: Context): Promise<RestoreObserved> {
     (await host.list(directory)).flatMap((name) => (name.endsWith(".yaml") ? [name.slice(0, -5)] : []));
   return {
     manifests: await podsIn(PATHS.manifests),
-    kept: await podsIn(SAVED_MANIFESTS),
+    savedManifests: await podsIn(SAVED_MANIFESTS),
     hasSource: (await host.list(WORK)).includes("source.db"),
     hasData: (await host.list(PATHS.etcdFolder)).length > 0,
     isRestored: (await host.list(WORK)).includes("restored"),
@@ -130,7 +130,7 @@ async function requireReadable(context: Context, file: string, signal: AbortSign
 /** Returns the local database with the write-ahead log applied, or the database alone if the log cannot be read. */
 async function localData(context: Context, signal: AbortSignal): Promise<string> {
   try {
-    return await collectOwnData(context, LOCAL_COPY, signal);
+    return await recoverLocalData(context, LOCAL_COPY, signal);
   } catch (error) {
     signal.throwIfAborted();
     context.logger.warn("cannot read etcd's log; the most recent writes may be lost", {
@@ -142,7 +142,7 @@ async function localData(context: Context, signal: AbortSignal): Promise<string>
 
 async function archiveData(context: Context): Promise<void> {
   const names = await context.host.list(PATHS.etcdFolder);
-  await moveAside(context, { etcd: names.map((name) => `${PATHS.etcdFolder}/${name}`) });
+  await moveToArchive(context, { etcd: names.map((name) => `${PATHS.etcdFolder}/${name}`) });
 }
 
 async function restoreData(

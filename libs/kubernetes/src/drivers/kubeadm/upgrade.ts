@@ -4,18 +4,18 @@ import { z } from "zod";
 import type { KubernetesVersions, UpgradePart } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { compareVersions, imageTag } from "../../plan/versions.ts";
-import { renewedConfiguration } from "../../render/common-configuration.ts";
+import { migratedConfiguration } from "../../render/migrate-configuration.ts";
 import { renderUpgradeConfiguration } from "../../render/upgrade.ts";
 import { PATHS, UNITS } from "../../settings.ts";
 import { kubeadm, type Context } from "../context.ts";
 import { flush } from "../host/flush.ts";
 import { systemctl } from "../host/programs.ts";
 import { openAdminClient } from "../admin-client.ts";
-import { IMPORT_TIMEOUT_MS, knownPlacement, placeKubeadm } from "./machine.ts";
-import { ownApiServer } from "./own-api-server.ts";
-import { ownEtcd } from "../etcd/own-etcd.ts";
+import { IMPORT_TIMEOUT_MS, readPlacement, configureKubeadmHost } from "./host-setup.ts";
+import { waitForLocalApiServer } from "./wait-for-local-api-server.ts";
+import { waitForLocalEtcd } from "../etcd/wait-for-local-etcd.ts";
 import { withSecretFile } from "../host/secret-files.ts";
-import { installedVersion, kubeletVersion, linkKubelet, noteKubelet } from "./version.ts";
+import { installedVersion, kubeletVersion, linkKubelet, recordKubeletVersion } from "./version.ts";
 
 /**
  * Exists while this server's control plane is being upgraded, and records the old version and the kubeadm subcommand. It is in
@@ -68,14 +68,14 @@ async function upgradeControlPlane(
   signal: AbortSignal,
 ): Promise<void> {
   const { host } = context;
-  const placement = await knownPlacement(context);
+  const placement = await readPlacement(context);
   await loadImages(context, signal);
-  await placeKubeadm(context, placement, signal);
+  await configureKubeadmHost(context, placement, signal);
   const { verb } = (await readJournal(context)) ?? (await startJournal(context, from, to, signal));
   if (verb === "apply") await migrateConfiguration(context, to, signal);
   await runKubeadm(context, { part: "control-plane", verb, version: to }, signal);
-  await ownEtcd(context, placement.nodeName, signal);
-  await ownApiServer(context, placement, signal);
+  await waitForLocalEtcd(context, placement.nodeName, signal);
+  await waitForLocalApiServer(context, placement, signal);
   await host.remove(BACKUPS);
   await host.remove(UPGRADE_JOURNAL);
 }
@@ -101,11 +101,11 @@ async function startJournal(
 
 async function upgradeKubelet(context: Context, version: string, signal: AbortSignal): Promise<void> {
   await loadImages(context, signal);
-  await placeKubeadm(context, await knownPlacement(context), signal);
+  await configureKubeadmHost(context, await readPlacement(context), signal);
   await runKubeadm(context, { part: "kubelet", verb: "node", version }, signal);
   await linkKubelet(context);
   await systemctl(context, "restart", UNITS.kubelet, signal);
-  await noteKubelet(context, version);
+  await recordKubeletVersion(context, version);
 }
 
 /** See {@link Distribution.loadImages}. The unit imports new images only when it starts. */
@@ -152,7 +152,7 @@ async function clusterVersion({ host }: Context, signal: AbortSignal): Promise<s
  */
 async function migrateConfiguration({ host }: Context, version: string, signal: AbortSignal): Promise<void> {
   const api = await openAdminClient(host);
-  const text = renewedConfiguration(await readClusterConfiguration(api, signal), version, host.patience);
+  const text = migratedConfiguration(await readClusterConfiguration(api, signal), version, host.patience);
   if (text !== undefined)
     await api.patch(RESOURCES.configMap, CONFIGURATION, { data: { ClusterConfiguration: text } }, { signal });
 }

@@ -22,7 +22,7 @@ export async function linkKubelet({ host }: Pick<Context, "host">): Promise<void
 }
 
 /** Records the version of the kubelet that is running or is about to start for the first time. */
-export async function noteKubelet({ host }: Pick<Context, "host">, version: string): Promise<void> {
+export async function recordKubeletVersion({ host }: Pick<Context, "host">, version: string): Promise<void> {
   await host.writeFile(PATHS.kubeletVersion, `${version}\n`, 0o644);
 }
 

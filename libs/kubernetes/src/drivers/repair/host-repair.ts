@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { describeError } from "@cluster-os/std";
-import type { MachinePlacement, OpenPorts } from "../../distribution.ts";
+import type { BasePlacement, OpenPorts } from "../../distribution.ts";
 import { renderCniConfig } from "../../render/cni.ts";
 import { PATHS } from "../../settings.ts";
 import { attempt, type Context } from "../context.ts";
 import { execute } from "../host/programs.ts";
-import { knownPlacement } from "../kubeadm/machine.ts";
+import { readPlacement } from "../kubeadm/host-setup.ts";
 import { repairPodRules, setNodePorts } from "./packet-rules.ts";
 
 /** Files and /proc are cheap to read. Packet rules need a process for each chain, so they are checked less often. */
@@ -27,7 +27,7 @@ export interface RepairTargets {
   /** The units that must run on this node. */
   readonly units: () => Promise<readonly string[]>;
   /** Additional files to maintain, as content by path. */
-  readonly files: (placement: MachinePlacement) => Promise<Readonly<Record<string, string>>>;
+  readonly files: (placement: BasePlacement) => Promise<Readonly<Record<string, string>>>;
 }
 
 /** Restores the host state that Kubernetes depends on after another program changed it. See `Distribution.repair`. */
@@ -50,14 +50,18 @@ export class HostRepair {
   }
 
   /** Returns the milliseconds until the next check is due. */
-  async round(openPorts: readonly OpenPorts[], signal: AbortSignal, mayLackRules = false): Promise<number> {
+  async reconcile(
+    openPorts: readonly OpenPorts[],
+    signal: AbortSignal,
+    mayLackRules = false,
+  ): Promise<number> {
     const { clock, host } = this.#context;
     const now = clock.now();
     const checkMs = Math.min(CHECK_MS * host.patience, RULES_MS);
     if (mayLackRules || !isDeepStrictEqual(openPorts, this.#openPorts)) this.#rulesCheckedAt = -Infinity;
     if (now - this.#checkedAt < checkMs) return this.#checkedAt + checkMs - now;
     this.#checkedAt = now;
-    const placement = await knownPlacement(this.#context);
+    const placement = await readPlacement(this.#context);
     await this.#check("kernel parameters", signal, () => this.#kernelParameters(signal));
     await this.#check("files", signal, () => this.#files(placement));
     await this.#check("pod bridge", signal, () => this.#bridge(signal));
@@ -107,7 +111,7 @@ export class HostRepair {
     }
   }
 
-  async #files(placement: MachinePlacement): Promise<void> {
+  async #files(placement: BasePlacement): Promise<void> {
     const { host, logger } = this.#context;
     const files = {
       [PATHS.cniConfig]: renderCniConfig(placement),
@@ -149,7 +153,7 @@ export class HostRepair {
     }
   }
 
-  async #podRules(placement: MachinePlacement, signal: AbortSignal): Promise<void> {
+  async #podRules(placement: BasePlacement, signal: AbortSignal): Promise<void> {
     if (await repairPodRules(this.#context, placement, signal))
       this.#context.logger.info("restored the pods' forwarding and masquerading rules");
   }

@@ -1,4 +1,4 @@
-import type { MachinePlacement, OpenPorts } from "../../distribution.ts";
+import type { BasePlacement, OpenPorts } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { firewallRules } from "../../plan/firewall.ts";
 import { NODE_PORT_HOOKS, NODE_PORTS_CHAIN, parseRules, planNodePorts } from "../../plan/node-ports.ts";
@@ -12,7 +12,7 @@ const CANARY_TABLES = ["mangle", "nat", "filter"];
 /** Adds the pods' forwarding and masquerading rules where they are missing. Returns whether any was. */
 export async function repairPodRules(
   context: Context,
-  placement: MachinePlacement,
+  placement: BasePlacement,
   signal: AbortSignal,
 ): Promise<boolean> {
   const listings = new Map<string, string>();

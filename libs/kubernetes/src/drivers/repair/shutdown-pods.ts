@@ -37,7 +37,7 @@ export class ShutdownPods {
   }
 
   /** For servers. Does nothing most of the time; a failure is logged and tried again later. */
-  async round(signal: AbortSignal): Promise<void> {
+  async reconcile(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#context;
     if (clock.now() < this.#nextAt) return;
     this.#nextAt = clock.now() + EVERY_MS;

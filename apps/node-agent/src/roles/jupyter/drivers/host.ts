@@ -26,10 +26,11 @@ export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY): JupyterHost {
     unitChanged: (unit) => systemUnits.changed(unit),
     fileChanged: (name) => fileChanged(join(directory, name)),
     unitState: async (unit, signal) => (await systemUnits.states([FRONT_DOOR_UNIT, MDNS_UNIT], signal))[unit],
-    actUnit: (verb, unit, signal) => systemUnits.command(verb, unit, { signal, timeoutMs: UNIT_TIMEOUT_MS }),
+    controlUnit: (verb, unit, signal) =>
+      systemUnits.command(verb, unit, { signal, timeoutMs: UNIT_TIMEOUT_MS }),
     processTitle,
     listeningPorts,
-    answers: canConnect,
+    canConnect,
     read: (name) => readText(join(directory, name)),
     write: async (name, content) => {
       await mkdir(directory, { recursive: true, mode: 0o700 });

@@ -12,7 +12,7 @@ import { distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
 import type { LoopSpec } from "@cluster-os/reconcile/drivers";
 import { isFailureReason } from "@cluster-os/slurm";
 import type { RoleContext } from "../../role.ts";
-import { isIdle } from "../node-sight.ts";
+import { isIdle } from "../node-query.ts";
 import { configOf, specOf, type SlurmKube } from "../objects.ts";
 import { diskProblem, gpusToCheck, type Gpu } from "./health.ts";
 import type { CheckedHost, Lan } from "./host.ts";

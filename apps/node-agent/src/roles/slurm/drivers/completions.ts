@@ -7,7 +7,7 @@ import { SLURM_PATHS } from "./files.ts";
 import { slurmctldStatus, TIMEOUT_MS } from "./programs.ts";
 
 /** Rotates slurmctld's job completion log, and deletes its oldest parts. */
-export async function keepCompletions(signal: AbortSignal): Promise<void> {
+export async function rotateCompletions(signal: AbortSignal): Promise<void> {
   const directory = SLURM_PATHS.state;
   // The log does not exist if SLURM uses a database.
   const config = await readFileIfExists(join(SLURM_PATHS.controller, "slurm.conf"));

@@ -3,7 +3,7 @@ import { tryProgram } from "@cluster-os/host";
 import {
   hashOfFiles,
   parseConfigRecord,
-  refusalOf,
+  rejectionReasonOf,
   renderConfig,
   signerOf,
   trialFiles,
@@ -11,7 +11,7 @@ import {
 } from "@cluster-os/slurm";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists, waitFor, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
-import { judgeReload, UNKNOWN, type ConfigFiles, type ConfigObserved } from "../configuration.ts";
+import { reloadResult, UNKNOWN, type ConfigFiles, type ConfigObserved } from "../configuration.ts";
 import { signerEnvironment, daemonEnvironment, type Signer } from "../files.ts";
 import { prepareForDatabase, seedAccountingState } from "./database.ts";
 import { readHash, readTexts, SLURM_PATHS, writeHash, writeTexts } from "./files.ts";
@@ -57,7 +57,7 @@ export async function applyConfig(config: ConfigFiles, signal: AbortSignal): Pro
   if (rejection !== undefined) return reject(rejection);
   await prepareForDatabase(files, signal);
   const before = record.ran ?? (await readConfig());
-  const outcome = await putInPlace(config, signal);
+  const outcome = await installAndReload(config, signal);
   if (outcome === "ended") {
     await install(before.files);
     await writeHash(SLURM_PATHS.controller, before.hash);
@@ -73,7 +73,7 @@ export async function applyConfig(config: ConfigFiles, signal: AbortSignal): Pro
  * Installs a configuration, and reloads slurmctld if it runs. Throws if slurmctld does not confirm the reload. Its configuration is
  * then unknown until the next reload.
  */
-export async function putInPlace(
+export async function installAndReload(
   { hash, files }: ConfigFiles,
   signal: AbortSignal,
 ): Promise<"taken" | "ended" | "down"> {
@@ -86,7 +86,7 @@ export async function putInPlace(
 }
 
 /** Records that the installed configuration works, if slurmctld responds, and which one it rejected. */
-export async function noteConfig(refused: ConfigRecord["refused"], signal: AbortSignal): Promise<void> {
+export async function recordConfig(refused: ConfigRecord["refused"], signal: AbortSignal): Promise<void> {
   if ((await scontrol(["ping"], signal)).failed) return;
   const ran = await readConfig();
   if (ran.hash === (await readHash(SLURM_PATHS.controller))) await writeRecord({ ran, refused });
@@ -136,7 +136,7 @@ async function tryConfig(files: ConfigFiles["files"], signal: AbortSignal): Prom
     },
   );
   if (exitCode === 0) return undefined;
-  if (exitCode === REJECTED) return refusalOf(stderr);
+  if (exitCode === REJECTED) return rejectionReasonOf(stderr);
   throw new Error(`cannot validate the configuration, will retry: ${stderr.slice(-1024)}`);
 }
 
@@ -151,7 +151,7 @@ async function reloadSlurmctld(pid: number, signal: AbortSignal): Promise<boolea
     },
     { what: "slurmctld to load its new configuration", timeoutMs: RECONFIGURE_MS, everyMs: 200, signal },
   );
-  const result = judgeReload(pid, !failed, seen.now);
+  const result = reloadResult(pid, !failed, seen.now);
   if (result === undefined) throw new Error(`slurmctld did not confirm its new configuration: ${stderr}`);
   return result === "taken";
 }

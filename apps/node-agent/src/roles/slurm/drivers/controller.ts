@@ -7,13 +7,13 @@ import {
   parseJobs,
   parseNodes,
   parseUnfinishedJobIds,
-  QUEUE_QUESTION,
+  SQUEUE_QUERY,
   summarise,
   unsavedNode,
   unsavedStart,
   type DrainAction,
   type NodeView,
-  type RepeatAction,
+  type DuplicateJobAction,
   type RunningJob,
 } from "@cluster-os/slurm";
 import { describeError, type Logger } from "@cluster-os/std";
@@ -23,9 +23,9 @@ import { tokenKeyDigest, type ControllerObserved } from "../controller.ts";
 import type { FencingObserved } from "../fencing.ts";
 import type { JobUsage } from "../report.ts";
 import type { ManageResult } from "../status.ts";
-import { isIdle, type NodeSight } from "../node-sight.ts";
+import { isIdle, type NodeQueryResult } from "../node-query.ts";
 import type { DesiredController } from "../desired.ts";
-import { keepCompletions } from "./completions.ts";
+import { rotateCompletions } from "./completions.ts";
 import { observeConfiguration, RECONFIGURE_MS } from "./configuration.ts";
 import { DATABASE_UNIT, observeDatabase, reloadDatabaseKeys } from "./database.ts";
 import {
@@ -84,12 +84,12 @@ async function observeTokenKey(): Promise<string | undefined> {
  */
 export async function useTokenKey(key: Uint8Array, signal: AbortSignal): Promise<void> {
   await writeSecret(SLURM_PATHS.controllerKey, key, "slurm");
-  await haveSecretsRead("the token signing key", signal);
+  await reloadSecrets("the token signing key", signal);
   await writeTokenKeyDigest(SLURM_PATHS.controller, tokenKeyDigest(key));
 }
 
 /** Makes a running slurmctld reload its secrets without a restart. Throws with its message if that fails. */
-export async function haveSecretsRead(what: string, signal: AbortSignal): Promise<void> {
+export async function reloadSecrets(what: string, signal: AbortSignal): Promise<void> {
   await reloadDatabaseKeys(signal);
   if (((await slurmctldStatus(signal))?.pid ?? 0) === 0) return;
   const { failed, stderr } = await scontrol(["reconfigure"], signal, RECONFIGURE_MS);
@@ -97,7 +97,7 @@ export async function haveSecretsRead(what: string, signal: AbortSignal): Promis
 }
 
 /** This node as SLURM sees it. */
-export async function viewOf(node: string, signal: AbortSignal): Promise<NodeSight> {
+export async function viewOf(node: string, signal: AbortSignal): Promise<NodeQueryResult> {
   try {
     const args = ["show", "node", node, "--json"];
     const stdout = await runProgram("scontrol", args, { signal, timeoutMs: TIMEOUT_MS });
@@ -118,13 +118,13 @@ export async function manage(
   logger: Logger,
   signal: AbortSignal,
 ): Promise<ManageResult> {
-  const env = { ...CONTROLLER_ENVIRONMENT, ...QUEUE_QUESTION.env };
+  const env = { ...CONTROLLER_ENVIRONMENT, ...SQUEUE_QUERY.env };
   const query = (program: string, args: readonly string[]): Promise<string> =>
     runProgram(program, args, { signal, timeoutMs: TIMEOUT_MS, env });
   const showNodes = async () => parseNodes(await query("scontrol", ["show", "nodes", "--json"]));
   let nodes = await showNodes();
-  const queue = parseJobs(await query("squeue", QUEUE_QUESTION.args));
-  const registrations = await registered.keep(desired.config, nodes, signal);
+  const queue = parseJobs(await query("squeue", SQUEUE_QUERY.args));
+  const registrations = await registered.reconcile(desired.config, nodes, signal);
   if (registrations.isChanged) nodes = await showNodes();
   const drains = drainsOf(desired.drains, registrations.drains);
   const slurmConf = desired.config.files["slurm.conf"] ?? "";
@@ -140,7 +140,7 @@ export async function manage(
   const wereSaved = await ensureNodesSaved(nodes, signal);
   await ensureStartsSaved(running, query, signal);
   // The next call retries it, and the result does not depend on it.
-  await keepCompletions(signal).catch((error: unknown) => {
+  await rotateCompletions(signal).catch((error: unknown) => {
     signal.throwIfAborted();
     logger.warn("cannot trim the job completion log", { error: describeError(error) });
   });
@@ -210,7 +210,7 @@ async function ensureStartsSaved(
   await scontrol(["update", `JobId=${job.id}`, `JobName=${name}`], signal);
 }
 
-function argumentsOf(action: DrainAction | RepeatAction): readonly string[] {
+function argumentsOf(action: DrainAction | DuplicateJobAction): readonly string[] {
   switch (action.kind) {
     case "drain":
       return ["update", `NodeName=${action.node}`, "State=DRAIN", `Reason=${action.reason}`];

@@ -10,7 +10,7 @@ export const SLURM_PATHS = {
   nextKey: "/etc/munge/munge.key.next",
   jwks: JWKS_PATH,
   /** The digests of the keys that SLURM has loaded on this node, one per line. The signing key is first. */
-  jwksAtWork: "/var/lib/cluster-os/slurm-keys-at-work",
+  loadedKeys: "/var/lib/cluster-os/slurm-keys-at-work",
   hosts: "/etc/hosts",
   environment: "/var/lib/cluster-os/slurmd.env",
   controllerEnvironment: "/var/lib/cluster-os/slurmctld.env",

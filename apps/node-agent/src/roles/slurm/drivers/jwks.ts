@@ -3,9 +3,9 @@ import { bootTimeMs } from "@cluster-os/fencer";
 import { systemUnits } from "@cluster-os/host";
 import { utf8 } from "@cluster-os/std";
 import { readFileIfExists, systemClock, waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
-import type { JwksSeen } from "../jwks.ts";
-import type { KeysAtWork } from "../keys.ts";
-import { haveSecretsRead } from "./controller.ts";
+import type { JwksObserved } from "../jwks.ts";
+import type { LoadedKeys } from "../keys.ts";
+import { reloadSecrets } from "./controller.ts";
 import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
 
 /** A daemon reloads within a second. After this timeout, the next round tries again. */
@@ -13,13 +13,13 @@ const RELOAD_MS = 3000;
 /** The resolution of process times in /proc (proc_pid_stat(5)) on all of Debian's architectures, and of {@link bootTimeMs}. */
 const MS_PER_TICK = 10;
 
-export async function observeJwks(): Promise<JwksSeen> {
+export async function observeJwks(): Promise<JwksObserved> {
   const [text, loaded] = await Promise.all([
     readSecret(SLURM_PATHS.jwks, "slurm"),
-    readFileIfExists(SLURM_PATHS.jwksAtWork),
+    readFileIfExists(SLURM_PATHS.loadedKeys),
   ]);
   const [signing, ...others] = loaded?.toString("utf8").trim().split("\n") ?? [];
-  return { text: text?.toString("utf8"), atWork: signing === undefined ? undefined : { signing, others } };
+  return { text: text?.toString("utf8"), loaded: signing === undefined ? undefined : { signing, others } };
 }
 
 /** slurmctld reads the file itself, and does not run as root. */
@@ -28,15 +28,15 @@ export async function writeJwks(text: string): Promise<void> {
 }
 
 /** Waits until slurmctld, sackd and slurmd, if they run, have loaded the installed keys. Throws if one does not. */
-export async function loadJwks({ signing = "", others }: KeysAtWork, signal: AbortSignal): Promise<void> {
+export async function loadJwks({ signing = "", others }: LoadedKeys, signal: AbortSignal): Promise<void> {
   try {
-    await haveSecretsRead("the auth/slurm keys", signal);
+    await reloadSecrets("the auth/slurm keys", signal);
   } finally {
     // A slurmctld that has newer keys already may reject scontrol until sackd, which signs for that, has them too.
     await ensureKeysLoaded("sackd.service", signal);
   }
   await ensureKeysLoaded("slurmd.service", signal);
-  await writeFileAtomic(SLURM_PATHS.jwksAtWork, `${[signing, ...others].join("\n")}\n`, { mode: 0o600 });
+  await writeFileAtomic(SLURM_PATHS.loadedKeys, `${[signing, ...others].join("\n")}\n`, { mode: 0o600 });
 }
 
 /**

@@ -1,6 +1,6 @@
 import { stat } from "node:fs/promises";
 import { systemUnits } from "@cluster-os/host";
-import { Remembered } from "@cluster-os/std";
+import { QueryCache } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import type { JobLimits } from "../limits.ts";
 
@@ -8,7 +8,7 @@ const UNIT = "slurmd.service";
 /** `systemctl set-property` stores its settings here, with and without `--runtime`. */
 const DROP_IN_DIRECTORIES = ["/run", "/etc"].map((root) => `${root}/systemd/system.control/${UNIT}.d`);
 
-const cache = new Remembered<JobLimits>(600_000, systemClock);
+const cache = new QueryCache<JobLimits>(600_000, systemClock);
 
 /** The limits of slurmd's unit. systemd is queried only after the unit has restarted or a property was set. */
 export async function observeLimits(signal: AbortSignal): Promise<JobLimits> {

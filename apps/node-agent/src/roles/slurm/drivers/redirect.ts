@@ -1,6 +1,6 @@
 import { isSameRuleset, type Ruleset } from "@cluster-os/firewall";
 import { Nftables } from "@cluster-os/firewall/drivers";
-import { describeError, Remembered } from "@cluster-os/std";
+import { describeError, QueryCache } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import type { SlurmObserved } from "../plan.ts";
 
@@ -10,10 +10,10 @@ const redirect = new Nftables({ table: { family: "ip", name: "cluster_os_slurm" 
 /** The last ruleset that was written, and nft's listing of it. A different spelling in the listing must not cause a write. */
 let written: { readonly ruleset: Ruleset; readonly listed: Ruleset | undefined } | undefined;
 /** A listing starts nft, so it is kept until {@link invalidateRedirect} or a write. */
-const listings = new Remembered<Ruleset | undefined>(Infinity, systemClock);
+const listings = new QueryCache<Ruleset | undefined>(Infinity, systemClock);
 
 /** Makes the next observation notice a table that another process has flushed. */
-export function forgetRedirect(): void {
+export function invalidateRedirect(): void {
   listings.forget();
 }
 

@@ -3,7 +3,7 @@ import {
   planRegistered,
   type RegisteredAction,
   type RegisteredNode,
-  type WishedDrain,
+  type DesiredDrain,
 } from "@cluster-os/slurm";
 import type { Logger } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
@@ -23,12 +23,12 @@ export class RegisteredNodes {
   }
 
   /** Returns the nodes that must drain first, and whether a registration changed. The next call retries failures. */
-  async keep(
+  async reconcile(
     { hash, nodes: desired }: SlurmConfig,
     nodes: readonly RegisteredNode[],
     signal: AbortSignal,
   ): Promise<{
-    readonly drains: readonly WishedDrain[];
+    readonly drains: readonly DesiredDrain[];
     readonly isChanged: boolean;
     readonly isSettled: boolean;
   }> {

@@ -4,7 +4,7 @@ import { AGENTS_GROUP, agentUser, SLURM_STATE_PORT } from "@cluster-os/api";
 import { distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
 import { PROMISE_FILE, slurmReadingOrder, type Nomination } from "@cluster-os/replication";
 import {
-  openFolderStore,
+  openDirectoryStore,
   openReplica,
   openTlsTransport,
   type CertificateSubject,
@@ -30,7 +30,7 @@ const HOLD_MS = 7000;
 /** Changes are detected through inotify and sent at once. These periods only repair a lost event or a damaged replica. */
 const IDLE_PERIODS = { announceMs: 5000, rescanMs: 30_000 };
 
-export interface StateSurroundings {
+export interface StateContext {
   /** Undefined while there are none. */
   readonly credentials: () => Credentials | undefined;
   /** The mesh address of a node; undefined if it is not a member. */
@@ -38,7 +38,7 @@ export interface StateSurroundings {
   readonly logger: Logger;
 }
 
-export interface SlurmStateOptions extends StateSurroundings {
+export interface SlurmStateOptions extends StateContext {
   /** slurmctld's state directory, and that of the replica. */
   readonly directory: string;
   readonly store: string;
@@ -50,7 +50,7 @@ export interface SlurmStateOptions extends StateSurroundings {
 }
 
 /** The local replica of slurmctld's state, at the package's paths. */
-export function openSlurmState(context: StateSurroundings): SlurmState {
+export function openSlurmState(context: StateContext): SlurmState {
   return new ReplicatedState({
     ...context,
     directory: SLURM_PATHS.state,
@@ -89,7 +89,7 @@ export class ReplicatedState implements SlurmState {
       return { kind: "open", status, desiredReplicas: this.#desiredReplicas };
     }
     const isKept = existsSync(join(this.#options.store, PROMISE_FILE));
-    return { kind: "closed", isKept, ...trouble };
+    return { kind: "closed", hasData: isKept, ...trouble };
   }
 
   async open(self: { readonly name: string; readonly address: string }): Promise<void> {
@@ -143,7 +143,7 @@ export class ReplicatedState implements SlurmState {
     };
     const owner = await this.#options.owner();
     // The store is verified before the transport accepts connections.
-    const store = await openFolderStore({ folder, name: NAME, logger });
+    const store = await openDirectoryStore({ folder, name: NAME, logger });
     const transport = await openTlsTransport({ self, host, port, credentials, addressOf, replicaOf, logger });
     this.#opened.use(transport);
     const order = slurmReadingOrder;

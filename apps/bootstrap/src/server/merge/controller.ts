@@ -1,0 +1,222 @@
+import { isDeepStrictEqual } from "node:util";
+import type { MergerDecision, ClusterReportPayload } from "@cluster-os/admission";
+import {
+  mergeBlocker,
+  planMerger,
+  type MergerStep,
+  type OtherCluster,
+  type OwnClusterReport,
+} from "@cluster-os/formation";
+import { describeError, toHex, type Clock, type Instant, type Logger, type Rng } from "@cluster-os/std";
+import type { MergeStateObject, StoredMergeState } from "./object.ts";
+
+/** The other clusters with the same join key that this node's protocol has discovered. */
+export interface OtherClusters {
+  readonly discovered: () => readonly OtherCluster[];
+  readonly announce: (standing: OwnClusterReport) => Promise<void>;
+  /** Signs this cluster's dissolution record, and gossips it to all members. */
+  readonly dissolve: (into: string) => Promise<void>;
+}
+
+export interface MergeControllerOptions {
+  readonly clusterId: string;
+  readonly object: Pick<MergeStateObject, "read" | "decide">;
+  readonly others: OtherClusters;
+  /** How many nodes are admitted. */
+  readonly nodeCount: () => number;
+  /** Whether each joining host needs an administrator's approval. */
+  readonly needsApproval: () => boolean;
+  /** Describes user data in this cluster, or returns undefined if there is none. Throws if it cannot check. */
+  readonly detectUsage: () => Promise<string | undefined>;
+  /** Called each time the merge status changes. */
+  readonly onStatus: (status: MergeStatus) => Promise<void>;
+  /** The timeout scale. */
+  readonly patience: number;
+  readonly clock: Clock;
+  readonly rng: Rng;
+  readonly logger: Logger;
+}
+
+/** This cluster's merge status, as shown to administrators. */
+export type MergeStatus =
+  | { readonly kind: "alone" }
+  /** `silent`: the other cluster was discovered but has not reported its state. `meets`: it has, and nothing is decided yet. */
+  | { readonly kind: "silent" | "meets" | "yields" | "dissolves" | "takes-in"; readonly other: string }
+  /** `use` describes the user data in this cluster. */
+  | { readonly kind: "both-in-use"; readonly other: string; readonly use: string }
+  /** `host` is the cluster that requires approval for new nodes, which blocks the merge. */
+  | { readonly kind: "barred"; readonly other: string; readonly host: string };
+
+/** The time for all API servers to start rejecting new objects after a decision to yield. They need less than a second. */
+const SETTLE_MS = 8_000;
+/** How long the result of a usage check is reused while no decision depends on it. */
+const USAGE_CACHE_MS = 10_000;
+
+/**
+ * Merges this cluster with another one that was bootstrapped while the two could not reach each other. Runs on the leader.
+ * `planMerger` decides, and each decision is written to etcd before it is announced.
+ */
+export class MergeController {
+  readonly #options: MergeControllerOptions;
+  /** Whether the last pass found no other cluster and no unfinished merge. */
+  #isAlone = false;
+  /** When this server first saw the current decision. */
+  #known: { readonly id: string; readonly since: Instant } | undefined;
+  #lastUsage: { readonly use: string | undefined; readonly at: Instant } | undefined;
+  #status: MergeStatus | undefined;
+
+  constructor(options: MergeControllerOptions) {
+    this.#options = options;
+  }
+
+  /** Clears the cached state, because another server may have been the leader in the meantime. */
+  restart(): void {
+    this.#isAlone = false;
+    this.#lastUsage = undefined;
+  }
+
+  /** The status as of the last pass; undefined before the first. */
+  get status(): MergeStatus | undefined {
+    return this.#status;
+  }
+
+  /**
+   * Runs one reconcile pass. An error postpones the decision and is only logged: the leader's other work does not depend on it.
+   */
+  async round(): Promise<void> {
+    try {
+      await this.#round();
+    } catch (error) {
+      this.#options.logger.warn("could not decide whether to merge with other clusters", {
+        error: describeError(error),
+      });
+    }
+  }
+
+  async #round(): Promise<void> {
+    const { others, object, clock, patience, clusterId } = this.#options;
+    const discovered = others.discovered();
+    if (discovered.length === 0 && this.#isAlone) return;
+    const stored = await object.read();
+    const { decision } = stored;
+    // The leader that decided this may have died before it announced it.
+    if (decision?.kind === "dissolved") return others.dissolve(decision.other);
+    const partners = partnersOf(stored, discovered);
+    if (stored.isDissolveRequested && decision?.kind !== "yields" && (this.#isAlone || partners.length === 0))
+      return this.#dropDissolveRequest(decision);
+    this.#isAlone = discovered.length === 0 && decision?.kind !== "yields";
+    if (this.#isAlone) return this.#setStatus({ kind: "alone" });
+    if (decision?.id !== this.#known?.id) this.#known = decision && { id: decision.id, since: clock.now() };
+    // Evaluate this before the usage check, so that the check sees every object created before the freeze.
+    const isSettled = this.#known !== undefined && clock.now() - this.#known.since >= SETTLE_MS * patience;
+    const use = await this.#checkUsage(stored);
+    const standing = this.#standing(stored, use);
+    const own = { clusterId, ...standing, ...(decision && { decision }) };
+    const step = planMerger({ own, others: partners, isSettled, isGivenUp: stored.isDissolveRequested });
+    const next = await this.#decide(step, stored);
+    await others.announce({ ...standing, ...(next && { decision: next }) });
+    await this.#setStatus(statusOf({ own, decision: next, discovered, use }));
+    if (next?.kind === "dissolved") await others.dissolve(next.other);
+  }
+
+  #standing(
+    { isDissolveRequested }: StoredMergeState,
+    use: string | undefined,
+  ): Omit<OwnClusterReport, "decision"> {
+    const { nodeCount, needsApproval } = this.#options;
+    // A cluster that an administrator dissolved ranks below every other cluster.
+    const nodes = isDissolveRequested ? 0 : nodeCount();
+    return { isInUse: use !== undefined, nodes, ...(needsApproval() && { needsApproval: true }) };
+  }
+
+  async #checkUsage({ decision, isDissolveRequested }: StoredMergeState): Promise<string | undefined> {
+    const { clock, detectUsage } = this.#options;
+    if (isDissolveRequested) return undefined;
+    const isFresh = this.#lastUsage !== undefined && clock.now() - this.#lastUsage.at < USAGE_CACHE_MS;
+    if (!isFresh || decision?.kind === "yields") {
+      // An unreachable API may hold user data and may never recover, so count it as usage instead of waiting.
+      const use = await detectUsage().catch((error) => `usage is unknown: ${describeError(error)}`);
+      this.#lastUsage = { use, at: clock.now() };
+    }
+    return this.#lastUsage?.use;
+  }
+
+  /** Stores the step's decision and returns it. Returns the previous decision if another writer was first. */
+  async #decide(step: MergerStep, stored: StoredMergeState): Promise<MergerDecision | undefined> {
+    if (step.kind === "wait") return stored.decision;
+    const { object, rng, logger } = this.#options;
+    const next = decisionOf(step, toHex(rng.bytes(8)));
+    if (!(await object.decide(next))) return stored.decision;
+    logger.warn("made a merge decision about another cluster", { ...step });
+    return next;
+  }
+
+  /**
+   * Drops an administrator's request to dissolve this cluster when no other cluster has reported its state. The request applies
+   * immediately or not at all, because the cluster may hold much more data by the time another one appears.
+   */
+  async #dropDissolveRequest(decision: MergerDecision | undefined): Promise<void> {
+    const { object, logger } = this.#options;
+    if (await object.decide(decision))
+      logger.warn("not dissolving this cluster, because no other cluster has reported its state");
+  }
+
+  async #setStatus(status: MergeStatus): Promise<void> {
+    const hasChanged = !isDeepStrictEqual(status, this.#status);
+    this.#status = status;
+    if (hasChanged) await this.#options.onStatus(status);
+  }
+}
+
+/**
+ * Returns the clusters that this one may merge with. A request to dissolve applies only to the cluster that this one first yields
+ * to, not to clusters that appear later.
+ */
+function partnersOf(
+  { decision, isDissolveRequested }: StoredMergeState,
+  discovered: readonly OtherCluster[],
+): readonly ClusterReportPayload[] {
+  const reported = discovered.flatMap(({ standing }) => standing ?? []);
+  if (!isDissolveRequested || decision?.kind !== "yields") return reported;
+  return reported.filter(({ clusterId }) => clusterId === decision.other);
+}
+
+function decisionOf(step: Exclude<MergerStep, { kind: "wait" }>, id: string): MergerDecision | undefined {
+  switch (step.kind) {
+    case "yield":
+      return { kind: "yields", id, other: step.to };
+    case "stay":
+      return { kind: "stays", id, other: step.other, answers: step.answers };
+    case "dissolve":
+      return { kind: "dissolved", id, other: step.into };
+    case "resume":
+      return undefined;
+    default:
+      return step satisfies never;
+  }
+}
+
+function statusOf(seen: {
+  readonly own: ClusterReportPayload;
+  readonly decision: MergerDecision | undefined;
+  readonly discovered: readonly OtherCluster[];
+  readonly use: string | undefined;
+}): MergeStatus {
+  const { own, decision, discovered, use } = seen;
+  if (decision?.kind === "yields") return { kind: "yields", other: decision.other };
+  if (decision?.kind === "dissolved") return { kind: "dissolves", other: decision.other };
+  const rival = discovered.find(({ standing }) => standing?.isInUse === true);
+  if (rival && use !== undefined) return { kind: "both-in-use", other: rival.clusterId, use };
+  const [first] = discovered;
+  if (!first) return { kind: "alone" };
+  const taken = discovered.find(
+    ({ clusterId }) => decision?.kind === "stays" && decision.other === clusterId,
+  );
+  if (taken) return { kind: "takes-in", other: taken.clusterId };
+  for (const { clusterId, standing } of discovered) {
+    const host = standing && mergeBlocker(own, standing);
+    if (host !== undefined) return { kind: "barred", other: clusterId, host };
+  }
+  const silent = discovered.find(({ standing }) => standing === undefined);
+  return silent ? { kind: "silent", other: silent.clusterId } : { kind: "meets", other: first.clusterId };
+}

@@ -1,0 +1,179 @@
+import { bootTimeMs } from "@cluster-os/fencer";
+import { systemUnits, tryProgram } from "@cluster-os/host";
+import type { Logger } from "@cluster-os/std";
+import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { rm, stat } from "node:fs/promises";
+import { cpus } from "node:os";
+import { controllerAddressIn, withSlurmNames } from "../files.ts";
+import { SLURM_UNITS, type SlurmAction, type SlurmObserved } from "../plan.ts";
+import type { SlurmDriver } from "../role.ts";
+import { applyConfig, recordConfig, installAndReload } from "./configuration.ts";
+import { manage, observeController, observeFencing, useTokenKey, viewOf } from "./controller.ts";
+import { localKubelet, observeReservation, release, reserve } from "../../../drivers/kubelet-reservation.ts";
+import { DATABASE_UNIT, seedAccountingState, startDatabase } from "./database.ts";
+import { slurmEvents } from "./events.ts";
+import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
+import { publishGpus } from "./job-gpus.ts";
+import { loadJwks, observeJwks, writeJwks } from "./jwks.ts";
+import { observeLimits, setLimits } from "./limits.ts";
+import { writeMailSettings } from "./mail.ts";
+import { pauseMessages } from "./pause.ts";
+import { CONTROLLER_UNIT, fencer, UNIT_TIMEOUT_MS } from "./programs.ts";
+import { RegisteredNodes } from "./registered.ts";
+import { REST_UNIT, startRest } from "./rest.ts";
+import { invalidateRedirect, observeRedirect, removeRedirect, writeRedirect } from "./redirect.ts";
+
+/** A file of the package cluster-os-slurm, without which a node does not participate in SLURM. */
+const FENCER_PROGRAM = "/usr/lib/cluster-os/bin/fencer";
+
+export async function hasSlurm(): Promise<boolean> {
+  return stat(FENCER_PROGRAM).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** The driver for SLURM's files and units on this node. */
+export function slurmDriver(logger: Logger): SlurmDriver {
+  const registered = new RegisteredNodes(logger);
+  return {
+    events: slurmEvents(),
+    observe,
+    invalidate: invalidateRedirect,
+    act,
+    observeController,
+    observeFencing,
+    pauseMessages,
+    publishGpus,
+    staysUp,
+    applyControllerAction: async (action, signal) => {
+      switch (action.kind) {
+        case "apply-config":
+          return applyConfig(action.config, signal);
+        case "restore-config":
+          await installAndReload(action.config, signal);
+          return undefined;
+        case "note-config":
+          await recordConfig(action.refused, signal);
+          return undefined;
+        case "write-mail":
+          await writeMailSettings(action.settings);
+          return undefined;
+        case "start-controller":
+          await seedAccountingState();
+          await systemUnits.command("start", CONTROLLER_UNIT, { signal, timeoutMs: UNIT_TIMEOUT_MS });
+          return undefined;
+        case "stop-controller":
+          await systemUnits.command("stop", CONTROLLER_UNIT, { signal, wait: false });
+          return undefined;
+        case "use-token-key":
+          await useTokenKey(action.key, signal);
+          return undefined;
+        case "start-database":
+          await startDatabase(action.setting, signal);
+          return undefined;
+        case "stop-database":
+          await systemUnits.command("stop", DATABASE_UNIT, { signal, wait: false });
+          return undefined;
+        case "start-rest":
+          await startRest(action.address, signal);
+          return undefined;
+        case "stop-rest":
+          await systemUnits.command("stop", REST_UNIT, { signal, wait: false });
+          return undefined;
+        default:
+          return action satisfies never;
+      }
+    },
+    extend: (epoch, deadlineMs, signal) => fencer.extend(epoch, deadlineMs, signal),
+    bootTimeMs,
+    view: viewOf,
+    manage: (desired, signal) => manage(desired, registered, logger, signal),
+  };
+}
+
+async function observe(signal: AbortSignal): Promise<SlurmObserved> {
+  const [current, next, hosts, environment] = await Promise.all([
+    readSecret(SLURM_PATHS.key, "munge"),
+    ...[SLURM_PATHS.nextKey, SLURM_PATHS.hosts, SLURM_PATHS.environment].map(readFileIfExists),
+  ]);
+  return {
+    keyFiles: { current, next },
+    jwks: await observeJwks(),
+    hosts: hosts?.toString("utf8") ?? "",
+    environment: environment?.toString("utf8"),
+    units: await systemUnits.states(SLURM_UNITS, signal),
+    limits: await observeLimits(signal),
+    reservation: await observeReservation(await localKubelet()),
+    cpuCount: cpus().length,
+    ...(await observeRedirect()),
+  };
+}
+
+async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
+  switch (action.kind) {
+    case "stage-key":
+      return writeSecret(SLURM_PATHS.nextKey, action.key.secret, "munge");
+    case "use-key":
+      return writeSecret(SLURM_PATHS.key, action.key.secret, "munge");
+    case "write-jwks":
+      return writeJwks(action.text);
+    case "load-jwks":
+      return loadJwks(action.loaded, signal);
+    case "drop-staged-key":
+      return rm(SLURM_PATHS.nextKey, { force: true });
+    case "write-hosts":
+      return writeHosts(controllerAddressIn(action.text));
+    case "write-environment":
+      await writeFileIfChanged(SLURM_PATHS.environment, action.text, { mode: 0o644 });
+      return;
+    case "limit-jobs":
+      return setLimits(action.limits, signal);
+    case "reserve":
+      return reserve(await localKubelet(), action.text, signal);
+    case "release":
+      return release(await localKubelet(), signal);
+    case "write-redirect":
+      return writeRedirect(action.ruleset);
+    case "remove-redirect":
+      return removeRedirect();
+    case "start-unit":
+      // munged or sackd must run before anything is signed. slurmd's start may block until the controller runs.
+      return systemUnits.command("start", action.unit, {
+        signal,
+        wait: action.unit !== "slurmd.service",
+        timeoutMs: UNIT_TIMEOUT_MS,
+      });
+    case "restart-unit":
+      return systemUnits.command("restart", action.unit, {
+        signal,
+        wait: action.unit !== "slurmd.service",
+        timeoutMs: UNIT_TIMEOUT_MS,
+      });
+    case "reload-unit":
+      return systemUnits.command("reload", action.unit, { signal, wait: false });
+    case "stop-unit":
+      return systemUnits.command("stop", action.unit, { signal, wait: false });
+    default:
+      return action satisfies never;
+  }
+}
+
+/** The results of `systemctl is-system-running` on a node that is not shutting down. */
+const RUNNING_STATES = ["initializing", "starting", "running", "degraded", "maintenance"];
+
+function staysUp(signal: AbortSignal): Promise<boolean> {
+  return tryProgram("systemctl", ["is-system-running"], { signal, timeoutMs: 2000 }).then(
+    ({ stdout }) => RUNNING_STATES.includes(stdout.trim()),
+    () => false,
+  );
+}
+
+/** Reads the file again first, to keep what bootstrap wrote since the plan was made. */
+async function writeHosts(controllerAddress: string | undefined): Promise<void> {
+  const hosts = (await readFileIfExists(SLURM_PATHS.hosts))?.toString("utf8") ?? "";
+  await writeFileIfChanged(SLURM_PATHS.hosts, withSlurmNames(hosts, controllerAddress), {
+    mode: 0o644,
+    writer: "node-agent",
+  });
+}

@@ -1,0 +1,49 @@
+import type { ClusterNodeObject, SoftwareEnvironmentObject } from "@cluster-os/api";
+import type { Node } from "@cluster-os/kube";
+
+const CONDITIONS: readonly string[] = ["Ready", "StorageMounted"];
+
+/** Trims a ClusterNode to the fields that this operator reads. Mesh, disk and link status, which are most of it, are dropped. */
+export function trimClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
+  if (status === undefined) return object;
+  const { capabilities, addresses, slurm, storage, environments, conditions } = status;
+  const { cpu, cpuTopology, memory, gpus, gpuDevices } = capabilities ?? {};
+  return {
+    ...object,
+    status: {
+      ...(cpu !== undefined && memory !== undefined && gpus !== undefined
+        ? {
+            capabilities: {
+              cpu,
+              memory,
+              gpus,
+              ...(cpuTopology && { cpuTopology }),
+              ...(gpuDevices && { gpuDevices }),
+            },
+          }
+        : {}),
+      ...(addresses && { addresses: addresses.filter(({ type }) => type === "Mesh") }),
+      ...(slurm && { slurm }),
+      ...(storage && {
+        storage: {
+          mount: { state: storage.mount.state },
+          ...(storage.home && { home: { state: storage.home.state } }),
+        },
+      }),
+      ...(environments && {
+        environments: { images: environments.images.map(({ id, state }) => ({ id, state })) },
+      }),
+      ...(conditions && { conditions: conditions.filter(({ type }) => CONDITIONS.includes(type)) }),
+    },
+  };
+}
+
+/** Trims a SoftwareEnvironment to its versions. */
+export function trimEnvironment(object: SoftwareEnvironmentObject): SoftwareEnvironmentObject {
+  return { ...object, spec: {}, status: { id: object.status?.id, versions: object.status?.versions } };
+}
+
+/** Trims a Kubernetes Node to its metadata and whether it is cordoned. */
+export function trimNode({ apiVersion, kind, metadata, spec }: Node): Node {
+  return { apiVersion, kind, metadata, ...(spec?.unschedulable && { spec: { unschedulable: true } }) };
+}

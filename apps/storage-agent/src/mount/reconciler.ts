@@ -1,0 +1,185 @@
+import type { StorageNodeStatus } from "@cluster-os/api";
+import { describeError } from "@cluster-os/std";
+import { writeFileIfChanged } from "@cluster-os/std/drivers";
+import {
+  CephStatus,
+  FsDump,
+  hasActiveMds,
+  isServing,
+  evaluateBrokenMount,
+  MOUNT_ATTEMPTS,
+  OWN_FAULT_MS,
+  stateWhileUnmounted,
+  type MountProbe,
+} from "@cluster-os/storage";
+import { BUSY_MS, clientLogin, IDLE_MS, withCeph, type CephNode } from "../ceph/node.ts";
+import { query } from "../ceph/queries.ts";
+import { exists } from "../drivers/files.ts";
+import { CephConnectError } from "../host.ts";
+import { CephMount, hasKernelClient, type Attachment, type ClientKind, type MountTarget } from "./client.ts";
+
+type MountStatus = StorageNodeStatus["mount"];
+
+/** Ceph as this node sees it. "degraded": an MDS is active, but something else can stall a client. */
+type Service = "serving" | "degraded" | "down" | "unreachable" | "denied";
+
+const EXPLANATIONS: Record<Service, string> = {
+  serving: "the mount does not answer although Ceph is healthy",
+  degraded: "Ceph is recovering or overloaded",
+  down: "waiting for Ceph's metadata server",
+  unreachable: "no quorum of Ceph's monitors answers",
+  denied: "Ceph does not accept this node's key",
+};
+
+/** A wait that lasts longer than this is no longer polled quickly. */
+const EAGER_MS = 120_000;
+
+export interface MountReconcilerOptions {
+  readonly target: MountTarget;
+  monitorAddresses(): readonly string[];
+  beforeUnmount(): Promise<void>;
+}
+
+/** The file whose presence shows that this node has had the file system mounted. */
+export function mountedMarker(clusterDirectory: string, name: MountTarget["name"]): string {
+  return `${clusterDirectory}/mounted-${name}`;
+}
+
+/** Mounts the file system, watches the mount, and replaces it when it is dead. */
+export class MountReconciler {
+  readonly #node: CephNode;
+  readonly #options: MountReconcilerOptions;
+  readonly #mount: CephMount;
+  readonly #marker: string;
+  #status: MountStatus | undefined;
+  #brokenSince: number | undefined;
+  #unexplainedSince: number | undefined;
+  #failures = 0;
+
+  constructor(node: CephNode, options: MountReconcilerOptions) {
+    this.#node = node;
+    this.#options = options;
+    this.#mount = new CephMount(node, options.target);
+    this.#marker = mountedMarker(node.layout.cluster, options.target.name);
+  }
+
+  /** Undefined before the first probe. */
+  status(): MountStatus | undefined {
+    return this.#status;
+  }
+
+  async round(): Promise<number> {
+    const attachment = await this.#mount.attachment();
+    if (attachment === undefined) return this.#attach();
+    if (attachment.id === undefined) {
+      await this.#detach("flush", { state: "Starting", message: "the mount belongs to another cluster" });
+      return 0;
+    }
+    const probe = await this.#mount.probe();
+    if (probe !== "ok") return this.#repair(attachment, probe);
+    if (this.#status?.state !== "Mounted") await writeFileIfChanged(this.#marker, "", { mode: 0o644 });
+    this.#status = { state: "Mounted", ...attachment };
+    this.#brokenSince = this.#unexplainedSince = undefined;
+    this.#failures = 0;
+    return IDLE_MS;
+  }
+
+  /** Unmounts, because the mount is not needed. */
+  async release(message: string): Promise<void> {
+    const status: MountStatus = { state: "Starting", message };
+    if ((await this.#mount.attachment()) !== undefined) await this.#detach("flush", status);
+    this.#status = status;
+  }
+
+  async #attach(): Promise<number> {
+    const { clock, logger, patience } = this.#node;
+    const wasEverMounted = await exists(this.#marker);
+    const report = (message: string): void => {
+      this.#status = { state: stateWhileUnmounted(wasEverMounted, this.#failures), message };
+    };
+    // Another program unmounted it, or ceph-fuse did when it exited.
+    if (this.#status?.id !== undefined) {
+      report("the mount has gone");
+      await this.#options.beforeUnmount();
+    }
+    if (this.#status === undefined) report("not mounted yet");
+    this.#brokenSince ??= clock.now();
+    const pause = clock.now() - this.#brokenSince < EAGER_MS * patience ? BUSY_MS : IDLE_MS;
+
+    const service = await this.#queryCeph();
+    const unexplainedForMs = this.#unexplainedForMs(service);
+    if (service !== "serving" && service !== "degraded") {
+      // Before the first mount, a rejected key only means that the leader has yet to add it.
+      this.#failures = service === "denied" && wasEverMounted ? this.#failures + 1 : 0;
+      report(EXPLANATIONS[service]);
+      return service === "down" ? pause : 2 * pause;
+    }
+    const client = await this.#chooseClient();
+    try {
+      await this.#mount.attach(client, this.#options.monitorAddresses());
+    } catch (error) {
+      // After a power cut, the monitors take dead daemons for healthy ones for a while.
+      if (unexplainedForMs >= OWN_FAULT_MS * patience) this.#failures += 1;
+      report(describeError(error));
+      logger.warn("cannot mount", { path: this.#options.target.path, client, error: describeError(error) });
+      return this.#failures < MOUNT_ATTEMPTS ? BUSY_MS : 3 * IDLE_MS;
+    }
+    logger.info("mounted the file system", { path: this.#options.target.path, client });
+    this.#brokenSince = this.#unexplainedSince = undefined;
+    return 0;
+  }
+
+  /** The kernel's client, unless it keeps failing: then the two alternate. */
+  async #chooseClient(): Promise<ClientKind> {
+    const triesFuse = this.#failures >= 2 && this.#failures % 2 === 0;
+    return !triesFuse && (await hasKernelClient(this.#node.host)) ? "kernel" : "fuse";
+  }
+
+  async #repair(attachment: Attachment, probe: Exclude<MountProbe, "ok">): Promise<number> {
+    const { clock, logger, patience } = this.#node;
+    this.#brokenSince ??= clock.now();
+    const service = probe === "disconnected" ? "serving" : await this.#queryCeph();
+    const { state, replace } = evaluateBrokenMount({
+      probe,
+      brokenForMs: clock.now() - this.#brokenSince,
+      unexplainedForMs: this.#unexplainedForMs(service),
+      patience,
+    });
+    const message = probe === "disconnected" ? "ceph-fuse has exited" : EXPLANATIONS[service];
+    if (state !== undefined || this.#status?.id !== attachment.id)
+      this.#status = { state: state ?? "Unavailable", ...attachment, message };
+    if (!replace) return 2 * BUSY_MS;
+    const clientState = await this.#mount.clientState();
+    logger.warn("replacing a dead mount", { path: this.#options.target.path, probe, clientState });
+    await this.#detach("abort", { state: "MountFailed", message });
+    return 0;
+  }
+
+  /** For how long nothing about Ceph has explained the trouble. */
+  #unexplainedForMs(service: Service): number {
+    const now = this.#node.clock.now();
+    const isOwn = service === "serving" || service === "denied";
+    this.#unexplainedSince = isOwn ? (this.#unexplainedSince ?? now) : undefined;
+    return now - (this.#unexplainedSince ?? now);
+  }
+
+  async #detach(how: "flush" | "abort", status: MountStatus): Promise<void> {
+    this.#status = status;
+    await this.#options.beforeUnmount();
+    await this.#mount.detach(how);
+    this.#brokenSince = this.#unexplainedSince = undefined;
+  }
+
+  async #queryCeph(): Promise<Service> {
+    try {
+      return await withCeph(this.#node, clientLogin(this.#node), async (send) => {
+        const filesystems = await query(send, "fs dump", FsDump);
+        if (!hasActiveMds(filesystems)) return "down";
+        return isServing(await query(send, "status", CephStatus), filesystems) ? "serving" : "degraded";
+      });
+    } catch (error) {
+      this.#node.logger.debug("cannot query Ceph", { error: describeError(error) });
+      return error instanceof CephConnectError && error.isDenied ? "denied" : "unreachable";
+    }
+  }
+}

@@ -1,0 +1,9 @@
+/** Released names of exports that were renamed. Only index.ts imports this file. */
+export {
+  /** @deprecated Use `LabRequirements`. */
+  type LabRequirements as Wanted,
+} from "./lab.ts";
+export {
+  /** @deprecated Use `MachineResource`. */
+  type MachineResource as Place,
+} from "./machine-driver.ts";
