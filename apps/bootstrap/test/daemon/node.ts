@@ -65,7 +65,7 @@ const daemon = await startDaemon({
   capabilities: { cpu: 1, memoryBytes: 4 * 2 ** 30, gpus: 0 },
   version: "0.0.0",
   mesh: reported("mesh", { implementation: "userspace", device, ensure: noop, remove: noop }, ["remove"]),
-  names: reported("names", { keep: noop }, ["keep"]),
+  names: reported("names", { reconcile: noop }, ["reconcile"]),
   link: reported("link", new IpLink(), ["observe", "meshMtu"]),
   nudge: noop,
   ping: async () => true,

@@ -27,7 +27,7 @@ describe("the leader of a Kubernetes upgrade", () => {
   let now: number;
   const store = {
     read: () => Promise.resolve(stored),
-    note: async (desired: StoredUpgrade) => {
+    update: async (desired: StoredUpgrade) => {
       if (!hasConflict) stored = desired;
       return !hasConflict;
     },
