@@ -99,7 +99,7 @@ describe("bootstrap's daemon, on a server and a worker", function () {
       "kubernetes.repair",
       "link.meshMtu",
       "link.observe",
-      "names.keep",
+      "names.reconcile",
     ];
     const pauses = nodes.flatMap((node) =>
       drivers.map(async (driver) => {
