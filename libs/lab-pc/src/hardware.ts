@@ -6,6 +6,12 @@ export const OVMF = {
   variables: "/usr/share/OVMF/OVMF_VARS_4M.ms.fd",
 } as const;
 
+/**
+ * A PC boots with its own kernel arguments, so its CPU must make the kernel skip what only slows an emulator down. Linux knows that
+ * Intel's model 54 does not speculate, and applies no mitigations. SMAP and protection keys make QEMU drop cached state.
+ */
+const PC_PROCESSOR = `${EMULATED_PROCESSOR},vendor=GenuineIntel,family=6,model=54,monitor=off,smap=off,pku=off,pks=off,mpx=off`;
+
 /** The QEMU device ID of the stick. */
 export const STICK_DEVICE = "stick";
 
@@ -56,7 +62,7 @@ function processorAndMemory(env: NodeJS.ProcessEnv): readonly string[] {
   return [
     ...(accelerator === "kvm"
       ? ["-accel", "kvm", "-cpu", "host"]
-      : ["-accel", EMULATOR, "-cpu", EMULATED_PROCESSOR]),
+      : ["-accel", EMULATOR, "-cpu", PC_PROCESSOR]),
     ...["-smp", String(processors), "-m", String(memoryMib)],
   ];
 }
