@@ -8,9 +8,7 @@ const sources = files.filter((file) => file.endsWith(".ts"));
 
 /** The deprecated aliases of all packages, each as "PACKAGE NAME". */
 const aliases = new Set(
-  sources.flatMap((file) =>
-    [...read(file).matchAll(ALIAS)].map(([, name]) => `${packageOf(file)} ${name}`),
-  ),
+  sources.flatMap((file) => [...read(file).matchAll(ALIAS)].map(([, name]) => `${packageOf(file)} ${name}`)),
 );
 
 function packageOf(file: string): string {
