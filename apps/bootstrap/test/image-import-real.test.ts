@@ -96,7 +96,7 @@ describe("imported images with a real containerd", function () {
     expect(await readdir(join(directory, "staging"))).to.deep.equal([]);
     expect((await blobsOf("late", blobs).gather(image, signal)).files).to.have.length(3);
     const unlisted = blobs.serve({ image: image.digest, blob: image.digest, offset: 0 }, []);
-    expect(await unlisted.then(() => "served", String)).to.contain("does not have it");
+    expect(await unlisted.then(() => "served", String)).to.contain("blob not found");
   });
 
   it("replaces and removes images, and continues after a damaged one", async () => {

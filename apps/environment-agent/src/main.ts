@@ -1,4 +1,4 @@
-/** environment-agent: each command is a systemd unit that ends when its work is done. */
+/** environment-agent: each command is a systemd unit that exits when its work is done. */
 import { ENVIRONMENTS_STATE_DIRECTORY } from "@cluster-os/api";
 import { checkStateDirectory, createLogger } from "@cluster-os/std/drivers";
 import { runBuilds } from "./build/supervisor.ts";

@@ -10,7 +10,7 @@ OPTIONS = [
     *("-noappend", "-quiet", "-no-progress", "-exit-on-error"),
     # The default level takes many times as long for a slightly smaller image.
     *("-comp", "zstd", "-Xcompression-level", "3"),
-    # The default is a quarter of the machine's memory.
+    # The default is a quarter of the host's memory.
     *("-mem", "128M"),
     *("-all-root", "-no-xattrs", "-no-hardlinks", "-all-time", "0", "-mkfs-time", "0"),
 ]
@@ -19,7 +19,7 @@ OPTIONS = [
 def pack(mksquashfs: str, tree: Path, image: Path, limits: Limits) -> None:
     draft = image.with_name(f".{image.name}.part")
     try:
-        # mksquashfs refuses the time options if it inherits SOURCE_DATE_EPOCH.
+        # mksquashfs rejects the time options if it inherits SOURCE_DATE_EPOCH.
         result = subprocess.run(
             [mksquashfs, tree, draft, *OPTIONS], env={}, capture_output=True, errors="replace"
         )

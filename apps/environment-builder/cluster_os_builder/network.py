@@ -37,7 +37,7 @@ class Network:
         self._timeout = timeout_seconds
 
     def probe(self, url: str) -> None:
-        """Succeeds if the server gives any answer."""
+        """Succeeds if the server sends any response."""
         if not url.startswith("file:"):
             self._request("HEAD", url).close()
 

@@ -1,4 +1,4 @@
-"""The oldest system that nodes run. It is never detected, so a lock does not depend on who solved it."""
+"""The oldest system that nodes run. It is never detected, so a lock does not depend on the solving host."""
 
 from typing import Final
 

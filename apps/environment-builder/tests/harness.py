@@ -19,7 +19,7 @@ BUILDER = [sys.executable, "-c", "import sys; from cluster_os_builder.main impor
 
 
 class Handler(SimpleHTTPRequestHandler):
-    """Serves files. As a proxy, it answers for every host with the same files."""
+    """Serves files. As a proxy, it serves the same files for every host."""
 
     server: "Site"
 

@@ -76,7 +76,7 @@ def test_large_wheel(site: Site) -> None:
     settings: dict[str, object] = {"limits": {"downloadBytes": 8 * 2**20}}
     assert "8.0 MiB" in site.run("lock", pip=TOOL, settings=settings).failure("TooLarge")
 
-    # An index that serves metadata lets the builder refuse the wheel without downloading it.
+    # An index that serves metadata lets the builder reject the wheel without downloading it.
     path.with_suffix(".whl.metadata").write_text(metadata("tool"))
     page = path.with_name("index.html")
     page.write_text(page.read_text().replace("<a ", '<a data-core-metadata="true" '))

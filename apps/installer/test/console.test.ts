@@ -75,7 +75,7 @@ describe("console: the screen", () => {
     ["0 of 1 are healthy", factsOf({ ...SERVING, controlPlane: { voters: [down], learners: [] } })],
     ["services on this node", factsOf({ ...SERVING, kubernetes: { state: "starting", epoch: 0 } })],
     ["has left its cluster", factsOf(SERVING, { bootstrap: { state: "left" } })],
-    ["an answer from", factsOf(SERVING, { bootstrap: { state: "silent" } })],
+    ["a response from", factsOf(SERVING, { bootstrap: { state: "silent" } })],
     ["stopped: a damaged key", factsOf(SERVING, { bootstrap: { state: "stopped", error: "a damaged key" } })],
   ] as const) {
     it(`says "${text}" instead of Ready`, () => {

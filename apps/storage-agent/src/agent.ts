@@ -89,7 +89,7 @@ class Agent {
 
   async run(): Promise<void> {
     using _resources = this.#resources;
-    // A restart must not make a working mount look broken, so the first round comes before any report.
+    // A restart must not make a working mount look broken, so the first reconcile pass precedes any report.
     await this.#follow().catch((error: unknown) => this.#problems.set("configuration", describeError(error)));
     if ((await exists(`${this.#options.roots.run}/mount-shared.json`)) && this.#desired?.disabled !== true)
       await waitFor(() => this.#ceph === undefined || this.#ceph.mount.status() !== undefined, {

@@ -46,7 +46,7 @@ class DirectoryWatch implements Disposable {
     }
   }
 
-  /** Changes between two watches are not reported, so the subscriber must look again. */
+  /** Changes between two watches are not reported, so the subscriber must check again. */
   #reopen(): void {
     this[Symbol.dispose]();
     this.#open();

@@ -41,7 +41,7 @@ describe("observedHost", () => {
       "iptables -w -t filter -A FORWARD -j ACCEPT",
       "whatever comes",
       "write /a",
-      "tell /haproxy.sock: disable server several/a",
+      "send to /haproxy.sock: disable server several/a",
     ]);
   });
 });

@@ -306,7 +306,7 @@ export class Lab {
       }
       await connect(this.#names, lab, ...numbers);
       if (lab.phase === "starting" && lab.lan) await createLan(await this.#lanSite());
-      step("laid the network");
+      step("created the network");
       // This must follow the network setup: another lab's `down` restores the settings unless it finds a fabric.
       await raiseHostSettings();
       await Promise.all(

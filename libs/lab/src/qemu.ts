@@ -66,7 +66,7 @@ export const EMULATOR = "tcg,thread=multi,tb-size=2000";
 export function qemuCommand(vm: VirtualMachine): readonly string[] {
   const { number, name, spec, disk, seed, console, monitor, pidFile } = vm;
   const threads = spec.threads === undefined ? "" : `,threads=${spec.threads}`;
-  // The emulator can show hyper-threads only on an Intel processor.
+  // The emulator can show hyper-threads only on an Intel CPU.
   const emulated = threads === "" ? EMULATED_PROCESSOR : `${EMULATED_PROCESSOR},vendor=GenuineIntel`;
   return [
     "qemu-system-x86_64",

@@ -55,7 +55,12 @@ describe("a real lab", function () {
     const steps: string[] = [];
     const machines = await lab.up({ ...options, onStep: ({ what }) => steps.push(what) });
     expect(machines.map((one) => one.name)).to.deep.equal(["m1", "m2"]);
-    expect(steps).to.include.members(["checked this host", "laid the network", "started m1", "started m2"]);
+    expect(steps).to.include.members([
+      "checked this host",
+      "created the network",
+      "started m1",
+      "started m2",
+    ]);
     expect(steps.filter((step) => step.includes("install"))).to.have.length(1);
     expect(await Promise.all(machines.map((one) => one.waitBooted()))).to.deep.equal(["running", "running"]);
     expect(Number(await readFile("/proc/sys/fs/inotify/max_user_instances", "utf8"))).to.be.at.least(1024);
@@ -267,7 +272,7 @@ describe("a real lab", function () {
     expect(String(await lab.machine(1).catch((error: unknown) => error))).to.include("is down");
   });
 
-  for (const dieAt of ["prepared the machines' file system", "laid the network", "started m1"]) {
+  for (const dieAt of ["prepared the machines' file system", "created the network", "started m1"]) {
     it(`cleans up after a launcher that was killed after the step "${dieAt}"`, async () => {
       await upAndDie(dieAt);
       await lab.down();

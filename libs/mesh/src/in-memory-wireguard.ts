@@ -60,7 +60,7 @@ export class InMemoryWireGuard implements WireGuardDevice {
 function requireValid(name: string, change: PeerChange): void {
   const endpoint = change.kind === "set-peer" ? change.endpoint : undefined;
   if (change.publicKey.length !== 32 || (endpoint !== undefined && parseEndpoint(endpoint) === undefined)) {
-    throw new WireGuardError(`WireGuard interface ${name} refused the request: a key or endpoint is none`);
+    throw new WireGuardError(`WireGuard interface ${name} rejected the request: invalid key or endpoint`);
   }
 }
 

@@ -46,10 +46,11 @@ const ERRNO_HINTS: Readonly<Record<string, string>> = {
 /** Throws unless the response reports success. */
 export function checkResponse(name: string, response: string): void {
   const errno = /^errno=-?(\d+)$/m.exec(response)?.[1];
-  if (errno === undefined) throw new WireGuardError(`the answer of WireGuard interface ${name} is cut off`);
+  if (errno === undefined)
+    throw new WireGuardError(`the response from WireGuard interface ${name} is truncated`);
   if (Number(errno) === 0) return;
   const reason = ERRNO_HINTS[errno] ?? "see errno(3)";
-  throw new WireGuardError(`WireGuard interface ${name} refused the request with error ${errno}: ${reason}`);
+  throw new WireGuardError(`WireGuard interface ${name} rejected the request with error ${errno}: ${reason}`);
 }
 
 /**
@@ -136,14 +137,13 @@ function finish(draft: PeerDraft): PeerState {
 function parseCount(name: string, key: string, value: string): number {
   const number = /^\d+$/.test(value) ? Number(value) : Infinity;
   if (number > Number.MAX_SAFE_INTEGER) {
-    throw new WireGuardError(`WireGuard interface ${name} answered with a ${key} that is not a number`);
+    throw new WireGuardError(`WireGuard interface ${name} returned a ${key} that is not a number`);
   }
   return number;
 }
 
 function keyBytes(name: string, hex: string): Uint8Array {
   const bytes = /^[0-9a-f]{64}$/i.test(hex) ? fromHex(hex) : undefined;
-  if (!bytes)
-    throw new WireGuardError(`WireGuard interface ${name} answered with a key that is not 32 bytes`);
+  if (!bytes) throw new WireGuardError(`WireGuard interface ${name} returned a key that is not 32 bytes`);
   return bytes;
 }

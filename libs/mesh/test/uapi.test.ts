@@ -83,11 +83,11 @@ describe("userspace protocol", () => {
   });
 
   const failures: [string, string][] = [
-    ["errno=-98\n\n", "WireGuard interface cos0 refused the request with error 98: the UDP port is in use"],
+    ["errno=-98\n\n", "WireGuard interface cos0 rejected the request with error 98: the UDP port is in use"],
     ["errno=-22\n\n", "error 22: the request has an unknown field"],
     ["errno=1\n\n", "error 1: see errno(3)"],
-    ["", "cos0 is cut off"],
-    ["listen_port=1\n", "cos0 is cut off"],
+    ["", "cos0 is truncated"],
+    ["listen_port=1\n", "cos0 is truncated"],
   ];
   for (const [response, message] of failures) {
     it(`reports ${JSON.stringify(response)} as: ${message}`, () => {

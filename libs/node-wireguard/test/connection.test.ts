@@ -199,7 +199,7 @@ describe("a netlink connection", () => {
     const silent = () => Promise.reject(Object.assign(new Error("timed out"), { errno: 110 }));
     const error = await request(silent);
     expect(error).to.be.instanceOf(NetlinkError);
-    expect(String(error)).to.include("the kernel did not answer within 5 s");
+    expect(String(error)).to.include("the kernel did not respond within 5 s");
   });
 
   it("wipes requests, which may contain a private key", async () => {

@@ -49,7 +49,7 @@ export function applyDifference(
   checkTree(entries);
   const manifest = { ...base, sequence, replicas, entries };
   if (!isRebuilt(checksumOf(manifest), bytes.subarray(body.length))) {
-    throw new ManifestError("a difference that does not make what its leader has");
+    throw new ManifestError("the manifest rebuilt from a difference does not match the leader's checksum");
   }
   return manifest;
 }
@@ -92,6 +92,6 @@ function parse(body: Uint8Array): Difference {
     const [, replicas, removed, packed] = Body.parse(decodeCbor(body));
     return { replicas, removed, changed: packed.map(unpackEntry) };
   } catch (cause) {
-    throw new ManifestError("a difference that is malformed", { cause });
+    throw new ManifestError("the manifest difference is malformed", { cause });
   }
 }

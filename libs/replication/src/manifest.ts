@@ -57,7 +57,7 @@ export function checksumOf(manifest: Manifest): Uint8Array {
 export function decodeManifest(bytes: Uint8Array): Manifest {
   const body = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
   if (!equalBytes(fromHex(hashOf(body)), bytes.subarray(body.length))) {
-    throw new ManifestError("a manifest whose checksum does not match");
+    throw new ManifestError("the manifest's checksum does not match");
   }
   const [, name, epoch, sequence, leader, replicas, packed] = parse(body);
   const entries = packed.map(unpackEntry);
@@ -106,7 +106,7 @@ function parse(body: Uint8Array): z.infer<typeof Body> {
   try {
     return Body.parse(decodeCbor(body));
   } catch (cause) {
-    throw new ManifestError("a manifest that is malformed", { cause });
+    throw new ManifestError("the manifest is malformed", { cause });
   }
 }
 
@@ -124,7 +124,7 @@ export function checkTree(entries: readonly Entry[]): void {
     previous = path;
     const slash = path.lastIndexOf("/");
     if (slash >= 0 && !directories.has(path.slice(0, slash))) {
-      throw new ManifestError(`${path} is in no directory of the snapshot`);
+      throw new ManifestError(`${path} has no parent directory in the snapshot`);
     }
     if (kind === "folder") directories.add(path);
   }

@@ -65,8 +65,8 @@ function missing(
   const unresponsive = set.filter((replica) => responses.every((report) => report.replica !== replica));
   const damaged = responses.filter((report) => !counted.includes(report));
   const parts = [
-    `${counted.length} of ${set.length} replicas can answer, ${needed} are needed`,
-    ...(unresponsive.length > 0 ? [`no answer from ${unresponsive.join(", ")}`] : []),
+    `${counted.length} of ${set.length} replicas are available, ${needed} are needed`,
+    ...(unresponsive.length > 0 ? [`no response from ${unresponsive.join(", ")}`] : []),
     ...damaged.map(({ replica, lost }) => `${replica} has lost its snapshot ${showPosition(lost)}`),
   ];
   return { reason: parts.join("; "), asked: unresponsive };

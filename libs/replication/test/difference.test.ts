@@ -60,7 +60,7 @@ describe("a difference between snapshots", () => {
     const base = manifest(4, [{ kind: "folder", path: "a", mode: 0o700 }]);
     const next = manifest(5, []);
     const bytes = encodeDifference(base, next);
-    const rejection = "does not make what its leader has";
+    const rejection = "does not match the leader's checksum";
     expect(() => apply(manifest(4, [{ kind: "folder", path: "b", mode: 0o700 }]), 5, bytes)).to.throw(
       rejection,
     );

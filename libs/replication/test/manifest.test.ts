@@ -60,7 +60,7 @@ describe("a manifest", () => {
         { kind: "link", path: "a", target: "/etc" },
         { kind: "file", path: "a/passwd", mode: 0o600, size: 0, hash, blocks: [] },
       ],
-      reason: "in no directory",
+      reason: "no parent directory",
     },
     {
       name: "a duplicate path",

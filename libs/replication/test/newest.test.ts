@@ -42,12 +42,12 @@ describe("newest", () => {
     {
       name: "waits if only one of three has reported",
       reports: [report("a", [2, 9])],
-      expected: "1 of 3 replicas can answer, 2 are needed; no answer from b, c",
+      expected: "1 of 3 replicas are available, 2 are needed; no response from b, c",
     },
     {
       name: "ignores replicas outside the set",
       reports: [report("a", [2, 9]), report("x")],
-      expected: "1 of 3 replicas can answer, 2 are needed; no answer from b, c",
+      expected: "1 of 3 replicas are available, 2 are needed; no response from b, c",
     },
     {
       name: "reports empty if a majority has no snapshot",
@@ -62,7 +62,8 @@ describe("newest", () => {
     {
       name: "does not count a replica that lost a newer snapshot",
       reports: [report("a", [1, 3], [1, 4]), report("b", [1, 3])],
-      expected: "1 of 3 replicas can answer, 2 are needed; no answer from c; a has lost its snapshot 1/4",
+      expected:
+        "1 of 3 replicas are available, 2 are needed; no response from c; a has lost its snapshot 1/4",
     },
     {
       name: "counts a replica whose lost snapshot another replica has",
@@ -84,7 +85,7 @@ describe("newest", () => {
   it("requires a majority of the set in the newest snapshot, not of the caller's set", () => {
     const grown = { ...report("a", [1, 3]), replicas: ["a", "d", "e"] };
     expect(short(newest([grown, report("b", [1, 2]), report("c", [1, 2])], SET))).to.contain(
-      "no answer from d, e",
+      "no response from d, e",
     );
     expect(short(newest([grown, report("d")], SET))).to.equal("1/3 of a");
   });

@@ -58,7 +58,7 @@ describe("replication", () => {
     expect(cluster.of("a").replication.role).to.deep.equal({
       kind: "candidate",
       epoch: 1,
-      waitingFor: "1 of 3 replicas can answer, 2 are needed; no answer from b, c",
+      waitingFor: "1 of 3 replicas are available, 2 are needed; no response from b, c",
     });
     cluster.partitioned.clear();
     cluster.pass(1_000);

@@ -5,7 +5,7 @@ export interface CoreShare {
   readonly layout: NonNullable<SlurmNodeSettings["cores"]>;
   /** The CPUs that SLURM counts on the jobs' cores. */
   readonly cpus: number;
-  /** The logical CPUs that those cores really have. More than `cpus` on a hybrid processor. */
+  /** The logical CPUs that those cores really have. More than `cpus` on a hybrid CPU. */
   readonly occupied: number;
 }
 

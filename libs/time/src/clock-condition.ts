@@ -42,7 +42,8 @@ export function evaluateClock({ tracking, canSetClock }: ClockObserved): ClockCo
   const isClose = Math.abs(offsetMs) <= CLOSE_MS;
   if (!isClose) {
     const remedy = canSetClock ? "chrony is correcting it" : "correct the clock on this container's host";
-    return condition("False", "ClockOff", `the clock is ${describeOffset(offsetMs)} of ${source}; ${remedy}`);
+    const offset = `${describeOffset(offsetMs)}${offsetMs > 0 ? " of" : ""}`;
+    return condition("False", "ClockOff", `the clock is ${offset} ${source}; ${remedy}`);
   }
   return canSetClock
     ? condition("True", "Synchronized", "synchronized with the time sources")

@@ -176,7 +176,7 @@ describe("evaluateClock", () => {
       { tracking: { ...follows, offsetMs: -3_600_000 }, canSetClock: true },
       "False",
       "ClockOff",
-      /60 min behind of 10\.86\.0\.1; chrony/,
+      /60 min behind 10\.86\.0\.1; chrony/,
     ],
     ["a container", { tracking: follows, canSetClock: false }, "True", "HostClockAgrees", /the host sets/],
     [

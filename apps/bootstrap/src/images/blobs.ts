@@ -60,7 +60,7 @@ export class Blobs {
       if (blob === image || [config, ...layers].some(({ digest }) => digest === blob))
         return readChunk(path, offset, CHUNK_BYTES);
     }
-    throw new PeerApiError(404, "does not have it");
+    throw new PeerApiError(404, "blob not found");
   }
 
   /** Fetches the blobs that this node lacks. */

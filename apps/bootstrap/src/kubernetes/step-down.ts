@@ -59,7 +59,7 @@ export function stepDownHandler(options: StepDownOptions): PeerHandler {
 }
 
 export type StepDownDecision =
-  /** The node leaves etcd gracefully by itself. */
+  /** The node removes its own etcd member gracefully. */
   | { readonly kind: "hand-over" }
   /** This server removes the node's etcd member. */
   | { readonly kind: "remove" }

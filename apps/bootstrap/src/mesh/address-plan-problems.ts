@@ -27,7 +27,7 @@ function overlapProblem(plan: AddressPlan, networks: readonly HostNetwork[]): re
     `${[...overlaps.slice(0, MAX_NAMED), ...more].join("; ")}. ` +
     "For each address in the overlap, this node can reach either the outside host or the cluster's node, pod or " +
     "service, but not both. Renumber that network or name server, or remove or narrow the route. A cluster's address " +
-    "plan cannot be changed: to use other networks, set addressPlan in the config file and found a new cluster.";
+    "plan cannot be changed: to use other networks, set addressPlan in the config file and create a new cluster.";
   return [{ kind: "address-plan-overlap", message }];
 }
 
@@ -39,7 +39,7 @@ function describeNetwork({ kind, cidr, device }: HostNetwork): string {
 function mismatchProblem(plan: AddressPlan, configured: AddressPlan | undefined): readonly Problem[] {
   if (!configured || describeAddressPlan(configured) === describeAddressPlan(plan)) return [];
   const message =
-    `addressPlan in the config file (${describeAddressPlan(configured)}) is ignored, because the cluster was founded ` +
+    `addressPlan in the config file (${describeAddressPlan(configured)}) is ignored, because the cluster was created ` +
     `with another plan (${describeAddressPlan(plan)}) and cannot change it. Remove addressPlan from the config file or ` +
     "set it to the cluster's plan, then restart cluster-os-bootstrap.";
   return [{ kind: "address-plan-mismatch", message }];

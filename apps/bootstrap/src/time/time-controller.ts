@@ -91,7 +91,9 @@ export class TimeController {
     const sources = pool === undefined ? (configuredSources ?? (await chrony.offered())) : [pool];
     const firstMs = sources.length > 0 ? await chrony.measure?.(sources, signal) : undefined;
     if (firstMs !== undefined && Math.abs(firstMs) > LARGEST_SKEW_MS) {
-      logger.info(`the clock is ${describeOffset(firstMs)}; waiting for chrony before founding the cluster`);
+      logger.info(
+        `the clock is ${describeOffset(firstMs)}; waiting for chrony before bootstrapping the cluster`,
+      );
       this.#bootstrapPhase = "setting-clock";
       try {
         await this.#apply(signal);

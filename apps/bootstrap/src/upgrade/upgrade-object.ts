@@ -51,7 +51,7 @@ export class UpgradeObject {
   /** Stores the progress. Returns false if the object has changed since it was read; the next pass then reads it again. */
   async update(desired: StoredUpgrade): Promise<boolean> {
     const read = this.#read;
-    if (!read) throw new Error("how far an upgrade is can be noted only after it was read");
+    if (!read) throw new Error("the upgrade state must be read before it is updated");
     return this.#kube.replace(RESOURCES.configMap, { ...read, data: toData(desired) }).then(
       (written) => {
         this.#read = written;

@@ -96,7 +96,7 @@ export async function requireOtherReplicas(machine: Machine, context: Context): 
   });
 }
 
-/** Polls until the verdict is no longer `wait`, or the time is up. */
+/** Polls until the result is no longer `wait`, or the time is up. */
 async function settle(
   check: () => Promise<StorageDecision>,
   { timeoutMs, onWait }: { readonly timeoutMs: number; readonly onWait: (what: string) => void },

@@ -5,7 +5,7 @@ const BUILDER_UNIT = "cluster-os-environment-builder.service";
 export interface Units {
   /** Starts the unit of one of the agent's commands, unless it is running. Does not wait. */
   start(command: "store" | "build"): Promise<void>;
-  /** Resolves to the unit's result, such as "success" or "oom-kill", once all of the builder's processes have ended. */
+  /** Resolves to the unit's result, such as "success" or "oom-kill", once all of the builder's processes have exited. */
   runBuilder(): Promise<string>;
   stopBuilder(): Promise<void>;
 }

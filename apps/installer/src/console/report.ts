@@ -114,10 +114,10 @@ function waitingFor(facts: Facts): string | undefined {
     case "left":
       return "`cluster-os join`, because this node has left its cluster.";
     case "silent":
-      return "an answer from the bootstrap service. The node may be overloaded.";
+      return "a response from the bootstrap service. The node may be overloaded.";
     case "stopped":
       return configProblems.length > 0
-        ? "a valid config file. The node starts by itself once the file is corrected."
+        ? "a valid config file. The node starts automatically once the file is corrected."
         : "the bootstrap service to start. Its log: journalctl -u cluster-os-bootstrap";
     case "running": {
       const { status } = bootstrap;
@@ -146,11 +146,11 @@ function waitingToJoin(
 ): string {
   if (stage === "pending") return `approval. On a control-plane node, run: cluster-os approve ${name}`;
   if (stage === "applying") return "the cluster that it found to admit this node.";
-  if (stage === "founding") return "the founding nodes to agree on the new cluster.";
+  if (stage === "founding") return "the initial nodes to agree on the new cluster.";
   if (!hasJoinKey)
-    return "a cluster to join. Without a joinKey in the config file, this node cannot found one.";
+    return "a cluster to join. Without a joinKey in the config file, this node cannot create one.";
   return expect === undefined
-    ? `other nodes (${candidates} found, including this one). If no cluster answers, they found a new one.`
+    ? `other nodes (${candidates} found, including this one). If no cluster responds, they create a new one.`
     : `other nodes (${candidates} of ${expect} found), because the config file sets expect: ${expect}.`;
 }
 

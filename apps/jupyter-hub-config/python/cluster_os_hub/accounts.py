@@ -19,7 +19,7 @@ class Account(Model):
 
 
 class Refused(Exception):
-    """The service refused a request. The message is meant for the user."""
+    """The service rejected a request. The message is meant for the user."""
 
     def __init__(self, status: int, message: str) -> None:
         super().__init__(message)
@@ -27,7 +27,7 @@ class Refused(Exception):
 
 
 class Accounts:
-    """Every method raises Unavailable if the answer is unknown."""
+    """Every method raises Unavailable if the outcome is unknown."""
 
     def __init__(self, url: str, token_file: Path) -> None:
         self._url = url.rstrip("/")

@@ -74,9 +74,9 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     c.Spawner.default_url = "/lab"
     c.Spawner.env_keep = []
     c.Spawner.environment = {"JUPYTERHUB_ACTIVITY_INTERVAL": "30"}
-    # ClusterSpawner gives up first, and says why.
+    # ClusterSpawner times out first, and reports the reason.
     c.Spawner.start_timeout = START_SECONDS + 60
-    # After a restart, the hub stops every server that does not answer within this time.
+    # After a restart, the hub stops every server that does not respond within this time.
     c.Spawner.http_timeout = round(120 * PATIENCE)
     c.Spawner.poll_interval = 10
 

@@ -1,4 +1,4 @@
-"""What ClusterSpawner asks of the spawners for pods and jobs."""
+"""The interface between ClusterSpawner and the spawners for pods and jobs."""
 
 from dataclasses import dataclass
 from typing import Any, Protocol
@@ -33,15 +33,15 @@ class Progress:
 
 
 class Backend(Protocol):
-    """One pod or job. Every coroutine raises Unavailable while Kubernetes or SLURM does not answer."""
+    """One pod or job. Every coroutine raises Unavailable while Kubernetes or SLURM is unreachable."""
 
     def saved(self) -> dict[str, Any]:
         """Enough to find the pod or job again after a restart of the hub, even before it exists."""
 
     async def advance(self, launch: Launch) -> Progress:
-        """Creates the pod or job unless it exists. Called until the server answers, or SpawnFailure."""
+        """Creates the pod or job unless it exists. Called until the server responds, or SpawnFailure."""
 
     async def is_alive(self) -> bool: ...
 
     async def remove(self) -> None:
-        """Ends the pod or job, if there is one."""
+        """Stops the pod or job, if there is one."""

@@ -11,7 +11,7 @@ from .pages import account_errors, auth_model
 
 class OidcAuthenticator(ClusterUserAuthenticator, GenericOAuthenticator):
     def normalize_username(self, username: str) -> str:
-        """A provider may give "Ada" and "ada" to different people, so the claim must match exactly."""
+        """A provider may give "Ada" and "ada" to different users, so the claim must match exactly."""
         return username
 
     def get_user_groups(self, auth_state: object) -> set[str]:

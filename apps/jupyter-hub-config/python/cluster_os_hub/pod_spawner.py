@@ -84,7 +84,7 @@ class PodSpawner(KubeSpawner):
         try:
             await _call(self.api.create_namespaced_pod(self.namespace, pod))
         except ApiException as error:
-            # 409: an earlier request whose answer was lost created it.
+            # 409: an earlier request whose response was lost created it.
             if error.status != 409:
                 if time.monotonic() - self._began > ADMISSION_SECONDS:
                     raise SpawnFailure(f"Kubernetes refused the pod: {_message(error)}") from None
@@ -97,7 +97,7 @@ class PodSpawner(KubeSpawner):
         return await _unless_missing(self.api.read_namespaced_pod(self.pod_name, self.namespace))
 
     async def _with_warning(self, progress: Progress) -> Progress:
-        """Only events tell why a scheduled pod does not start, for example a failed mount."""
+        """Only events show why a scheduled pod does not start, for example a failed mount."""
         if time.monotonic() - self._began < SCHEDULING_SECONDS:
             return progress
         await asyncio.sleep(1)
@@ -142,7 +142,7 @@ def pod_progress(pod: Any, age_seconds: float) -> Progress:
 
 
 async def _call(request: Awaitable[Any]) -> Any:
-    """Raises ApiException only for a definite refusal."""
+    """Raises ApiException only for a definite rejection."""
     try:
         return await asyncio.wait_for(request, 10 * PATIENCE)
     except (ClientError, OSError) as error:

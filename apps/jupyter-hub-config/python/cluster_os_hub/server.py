@@ -77,7 +77,7 @@ def terminal_command(in_job: bool) -> list[str]:
 
 
 def ask_hub(path: str, body: object = None) -> tuple[int, Any]:
-    """The status and the JSON of the answer. The status is 503 if there is no answer."""
+    """Returns the response's status and JSON body. The status is 503 if there is no response."""
     request = urllib.request.Request(
         os.environ["JUPYTERHUB_API_URL"] + path,
         data=None if body is None else json.dumps(body).encode(),
@@ -94,7 +94,7 @@ def ask_hub(path: str, body: object = None) -> tuple[int, Any]:
 
 
 def report(**fields: object) -> Any:
-    """Ends the job if the hub does not want it, for example a second one after a SLURM failover."""
+    """Stops the job if the hub does not want it, for example a second one after a SLURM failover."""
     body = {"server": os.environ["JUPYTERHUB_SERVER_NAME"], "job": int(os.environ["SLURM_JOB_ID"]), **fields}
     deadline = time.monotonic() + REPORT_SECONDS
     while True:
@@ -138,12 +138,12 @@ def add_examples(home: Path) -> None:
 
 
 def watch(app_class: Any) -> None:
-    """Keeps a computing kernel from being culled, and ends a server that the hub has given up."""
+    """Keeps a computing kernel from being culled, and stops a server that the hub has abandoned."""
     refusals = 0
     while refusals < 2:
         time.sleep(WATCH_SECONDS)
         refusals = refusals + 1 if ask_hub("/user")[0] == 403 else 0
-        # The server's thread may not have made these yet, or may be changing them.
+        # The server's thread may not have created these yet, or may be changing them.
         with suppress(AttributeError, KeyError, RuntimeError):
             app = app_class.instance() if app_class.initialized() else None
             if app and any(

@@ -12,8 +12,8 @@ API = "/slurm/v0.0.42"
 #: A token lasts ten minutes.
 TOKEN_SECONDS = 300
 
-# From slurm_errno.h. slurmctld's verdicts on a request are numbered from 2000.
-VERDICTS = range(2000, 3000)
+# From slurm_errno.h. slurmctld's errors for a rejected request are numbered from 2000.
+REJECTIONS = range(2000, 3000)
 INVALID_JOB_ID = 2017
 ALREADY_DONE = 2021
 #: The job is changing its state, or the controller is in standby mode.
@@ -55,7 +55,7 @@ class Job:
 
 
 class SlurmRest:
-    """Every method raises Unavailable if the answer is unknown, and Refused if the user gets no token."""
+    """Every method raises Unavailable if the outcome is unknown, and Refused if the user gets no token."""
 
     def __init__(self, url: str, accounts: Accounts, user: str) -> None:
         self._url = url.rstrip("/") + API
@@ -75,7 +75,7 @@ class SlurmRest:
         return [Job.parse(job) for job in (await self._read("/jobs/"))["jobs"]]
 
     async def cancel(self, job_id: int) -> None:
-        # The answer has status 200 even if the job could not be signalled.
+        # The response has status 200 even if the job could not be signalled.
         for result in (await self._about_job("DELETE", job_id)).get("status") or []:
             if result["error"]["code"] not in (0, INVALID_JOB_ID, ALREADY_DONE):
                 raise Unavailable(result["error"]["message"])
@@ -108,7 +108,7 @@ class SlurmRest:
         if answer.status == 200 and result and not errors:
             return result
         for error in errors:
-            if (number := error.get("error_number")) in VERDICTS and number not in TRY_AGAIN:
+            if (number := error.get("error_number")) in REJECTIONS and number not in TRY_AGAIN:
                 raise Rejected(number, error["error"])
         # A key rotation invalidates every token.
         self._renew_at = 0

@@ -142,7 +142,7 @@ class SlurmSpawner:
         try:
             job = await self._find()
         except Refused:
-            # The user is disabled. The server ends itself once the hub has revoked its token.
+            # The user is disabled. The server exits once the hub has revoked its token.
             return False
         return job is not None and job.is_alive
 
@@ -153,7 +153,7 @@ class SlurmSpawner:
                 await self._slurm.cancel(job.id)
 
     def _progress(self, job: Job) -> str:
-        # The job may have reported its failure and ended while SLURM was asked.
+        # The job may have reported its failure and ended during the SLURM query.
         if self._failure is not None:
             raise SpawnFailure(self._failure)
         return job_progress(job)

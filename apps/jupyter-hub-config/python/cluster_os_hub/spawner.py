@@ -68,7 +68,7 @@ class ClusterSpawner(Spawner):
         profile = chosen_profile(self.cluster.config.profiles, self.user_options)
         limit = START_SECONDS
         if self.name == TRIAL_SERVER:
-            # The trial ends by itself if the operator dies. A short job is also scheduled sooner.
+            # The trial expires if the operator dies. A short job is also scheduled sooner.
             seconds = min(profile.time_limit_seconds or 2 * TRIAL_SECONDS, 2 * TRIAL_SECONDS)
             profile, limit = profile.model_copy(update={"time_limit_seconds": seconds}), TRIAL_SECONDS
         try:
@@ -175,11 +175,11 @@ class ClusterSpawner(Spawner):
         removal = asyncio.create_task(self._remove(backend))
         _removals.add(removal)
         removal.add_done_callback(_removals.discard)
-        # During an outage the removal goes on in the background.
+        # During an outage the removal continues in the background.
         await asyncio.wait([removal], timeout=15)
 
     async def post_stop_hook(self, spawner: Spawner) -> None:
-        """JupyterHub does not call stop for a server that has ended, but its pod still exists."""
+        """JupyterHub does not call stop for a server that has exited, but its pod still exists."""
         await self.stop()
 
     async def _remove(self, backend: Backend) -> None:

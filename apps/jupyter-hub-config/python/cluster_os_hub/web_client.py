@@ -1,4 +1,4 @@
-"""HTTP requests that tell an answer from no answer."""
+"""HTTP requests that distinguish a response from an unknown outcome."""
 
 import json
 import os
@@ -15,7 +15,7 @@ PATIENCE = max(1.0, float(os.environ.get("CLUSTER_OS_PATIENCE", "1")))
 
 
 class Unavailable(Exception):
-    """A service gave no usable answer. The request may or may not have taken effect."""
+    """A service gave no usable response. The request may or may not have taken effect."""
 
 
 @dataclass(frozen=True)

@@ -21,7 +21,7 @@ export function createAccountsServer(
   };
   const refusalOf = (error: unknown): Refusal => {
     if (error instanceof Refusal) return error;
-    logger.warn("cannot answer the hub", { error: describeError(error) });
+    logger.warn("cannot respond to the hub", { error: describeError(error) });
     return new Refusal(503, "The cluster's accounts cannot be reached right now. Try again in a minute.");
   };
   return createServer({ requestTimeout: 15_000, headersTimeout: 10_000 }, (request, response) => {

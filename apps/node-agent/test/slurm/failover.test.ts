@@ -70,7 +70,7 @@ describe("slurm: the controller's state over loopback TLS", function () {
     await cluster.of(C).powerOff();
     cluster.elect(B);
     await cluster.until("the report of the missing majority", () =>
-      problemOf(cluster.of(B)).includes("replicas can answer"),
+      problemOf(cluster.of(B)).includes("replicas are available"),
     );
     expect(cluster.of(B).actions).not.to.include("start-controller");
     cluster.of(C).startAgent();

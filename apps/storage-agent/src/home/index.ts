@@ -15,7 +15,7 @@ import { type HomePaths, homePaths } from "./paths.ts";
 import { recordMount } from "./remount.ts";
 import { returnToLocal, switchToShared } from "./switch.ts";
 
-/** How often a node with one bind mount for each home looks for new homes. For as long after a change it does so every second. */
+/** How often a node with one bind mount per home polls for new homes. After a change, it polls every second for this long. */
 const LIST_EVERY_MS = 30_000;
 const SHORTEST_PAUSE_MS = 1_000;
 

@@ -54,21 +54,21 @@ describe("the mount", () => {
   it("stays through an outage, and is replaced if it is still dead afterwards", async () => {
     using test = new TestNode();
     const { open, broken } = await setUp(test);
-    const keeper = open();
-    await test.rounds(keeper, 2);
-    const id = keeper.status()?.id;
+    const reconciler = open();
+    await test.rounds(reconciler, 2);
+    const id = reconciler.status()?.id;
     broken.pattern = /^stat/;
     test.answers = undefined;
-    await test.rounds(keeper, 30);
-    expect(keeper.status()).to.include({ state: "Unavailable", id });
+    await test.rounds(reconciler, 30);
+    expect(reconciler.status()).to.include({ state: "Unavailable", id });
     test.answers = SERVING;
-    await test.rounds(keeper, 4);
-    expect(keeper.status()?.state).to.equal("MountFailed");
+    await test.rounds(reconciler, 4);
+    expect(reconciler.status()?.state).to.equal("MountFailed");
     expect(test.ran[test.ran.indexOf("release binds") + 1]).to.match(/^umount --force/);
     delete broken.pattern;
-    await test.rounds(keeper, 2);
-    expect(keeper.status()?.state).to.equal("Mounted");
-    expect(keeper.status()?.id).not.to.equal(id);
+    await test.rounds(reconciler, 2);
+    expect(reconciler.status()?.state).to.equal("Mounted");
+    expect(reconciler.status()?.id).not.to.equal(id);
   });
 
   it("logs the client's state before it is replaced", async () => {
@@ -77,11 +77,11 @@ describe("the mount", () => {
     const warn = (_: string, fields: unknown) => warnings.push(fields);
     Object.assign(test.node, { logger: { ...test.node.logger, warn } });
     const { open, broken } = await setUp(test);
-    const keeper = open();
-    await test.rounds(keeper, 2);
+    const reconciler = open();
+    await test.rounds(reconciler, 2);
     broken.pattern = /^stat/;
     test.daemonAnswer = { blocklisted: true };
-    await test.rounds(keeper, 4);
+    await test.rounds(reconciler, 4);
     expect(warnings[0]).to.nested.include({ "clientState.status.blocklisted": true });
   });
 
@@ -89,11 +89,11 @@ describe("the mount", () => {
     using test = new TestNode();
     const { open } = await setUp(test);
     const stateInOutage = async () => {
-      const keeper = open();
+      const reconciler = open();
       test.mountinfo = "";
       test.answers = undefined;
-      await test.rounds(keeper, 5);
-      return keeper.status()?.state;
+      await test.rounds(reconciler, 5);
+      return reconciler.status()?.state;
     };
     expect(await stateInOutage()).to.equal("Starting");
     test.answers = SERVING;
@@ -105,12 +105,12 @@ describe("the mount", () => {
     using test = new TestNode();
     const { open, broken } = await setUp(test);
     broken.pattern = /^mount/;
-    const keeper = open();
-    await test.rounds(keeper, 3);
-    expect(keeper.status()?.state).to.equal("Starting");
+    const reconciler = open();
+    await test.rounds(reconciler, 3);
+    expect(reconciler.status()?.state).to.equal("Starting");
     expect(test.count(/start cluster-os-ceph-fuse@shared/)).to.equal(0);
-    await test.rounds(keeper, 3);
-    expect(keeper.status()?.state).to.equal("MountFailed");
+    await test.rounds(reconciler, 3);
+    expect(reconciler.status()?.state).to.equal("MountFailed");
     expect(test.count(/start cluster-os-ceph-fuse@shared/)).to.equal(1);
   });
 });

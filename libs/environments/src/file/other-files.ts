@@ -1,4 +1,4 @@
-/** Recognizes files that people mistake for an environment.yml. */
+/** Recognizes files that users mistake for an environment.yml. */
 import { foreignContent, type ConfigProblem } from "@cluster-os/api";
 
 const LIST_PACKAGES = "list the packages that you need under `dependencies:` in an environment.yml";

@@ -62,7 +62,7 @@ function readRequest(document: EnvironmentDocument, defaultChannels: readonly st
   return { channels, dependencies, pip, variables: readVariables(document, section("variables")) };
 }
 
-/** conda ignores unknown sections. One that is probably a mistake is refused, because its content would be lost. */
+/** conda ignores unknown sections. One that is probably a mistake is rejected, because its content would be lost. */
 function checkUnknownSection(document: EnvironmentDocument, field: Field): void {
   const meant = nearest(field.text, SECTIONS);
   if (field.text === "pip")

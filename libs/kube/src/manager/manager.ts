@@ -156,7 +156,7 @@ export class Manager {
         case "/readyz":
           return respondToProbe(this.missing());
         case "/metrics":
-          if (metrics === undefined) return respond(404, "no metrics are kept\n");
+          if (metrics === undefined) return respond(404, "metrics are not enabled\n");
           return void metrics.registry.metrics().then(
             (text) => respond(200, text, metrics.registry.contentType),
             (error: unknown) => respond(500, `${describeError(error)}\n`),

@@ -58,7 +58,7 @@ export async function bootMachine({ names, store, spec, number }: BootOptions): 
 async function requireLayers(spec: NspawnSpec): Promise<void> {
   for (const layer of spec.layers) {
     if ((await stat(layer).catch(() => undefined)) !== undefined) continue;
-    throw new LabError(`the file system that the lab's machines run on is gone: ${layer}`, {
+    throw new LabError(`a layer of the machines' root file system is missing: ${layer}`, {
       hint: "recreate the lab: cluster-os down, then cluster-os up",
     });
   }

@@ -218,7 +218,7 @@ export async function writeScript(path: string, content: string, mode = 0o700): 
 async function requireBaseTree(baseTree: string): Promise<void> {
   if (await pathExists(join(baseTree, "etc/machine-id"))) return;
   throw new LabError(`there is no Debian tree for lab machines at ${baseTree}`, {
-    hint: "make it: tools/root-tree/build.sh",
+    hint: "build it: tools/root-tree/build.sh",
   });
 }
 

@@ -23,7 +23,8 @@ export class NspawnDriver implements MachineDriver {
   }
 
   async boot(number: number, { make }: LabState): Promise<void> {
-    if (make.driver !== "nspawn") throw new LabError(`a lab of ${make.driver} machines has none of nspawn's`);
+    if (make.driver !== "nspawn")
+      throw new LabError(`the nspawn driver cannot boot a machine of a ${make.driver} lab`);
     await bootMachine({ names: this.#names, store: this.#store, spec: make, number });
   }
 
@@ -79,7 +80,7 @@ export class NspawnDriver implements MachineDriver {
     const { log, upper } = this.#store.machine(number);
     const leader = await this.leader(number);
     return [
-      { name: "process 1", value: leader === undefined ? "none: it is off" : String(leader.pid) },
+      { name: "PID 1", value: leader === undefined ? "none: it is off" : String(leader.pid) },
       { name: "namespace", value: this.#names.machine(number) },
       { name: "console", value: log },
       { name: "disk", value: upper },

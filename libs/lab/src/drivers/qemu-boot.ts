@@ -60,7 +60,7 @@ const SeedFiles = z.array(z.object({ path: z.string(), content: z.string(), mode
 async function requireImage({ image, tools }: QemuSpec): Promise<void> {
   for (const path of [join(image, IMAGE_FILES.disk), join(tools, "usr/bin")]) {
     if (await pathExists(path)) continue;
-    throw new LabError(`what the lab's machines run on is gone: ${path}`, {
+    throw new LabError(`the lab's disk image or tools directory is missing: ${path}`, {
       hint: "recreate the lab: cluster-os down, then cluster-os up",
     });
   }

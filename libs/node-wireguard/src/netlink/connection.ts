@@ -59,7 +59,7 @@ export class NetlinkConnection implements Disposable {
     let isInterrupted = false;
     for (let strays = 0; strays < MAX_STRAYS;) {
       const datagram = await this.#socket.receive(TIMEOUT_MS).catch(socketFailed);
-      if (datagram.length === 0) throw new NetlinkFormatError("an empty answer");
+      if (datagram.length === 0) throw new NetlinkFormatError("an empty response");
       for (const message of readMessages(datagram)) {
         if (message.sequence !== this.#sequence) {
           strays += 1;
@@ -70,7 +70,7 @@ export class NetlinkConnection implements Disposable {
         if (message.type !== NLMSG.NOOP) responses.push(message.payload);
       }
     }
-    throw new NetlinkFormatError("answers to other requests without end");
+    throw new NetlinkFormatError("too many responses to other requests");
   }
 }
 
@@ -92,6 +92,6 @@ function socketFailed(error: unknown): never {
   const errno = error instanceof Error && "errno" in error ? error.errno : undefined;
   if (typeof errno !== "number") throw error;
   const detail =
-    errno === ERRNO.ETIMEDOUT ? `the kernel did not answer within ${TIMEOUT_MS / 1000} s` : undefined;
+    errno === ERRNO.ETIMEDOUT ? `the kernel did not respond within ${TIMEOUT_MS / 1000} s` : undefined;
   throw new NetlinkError(errno, detail, { cause: error });
 }

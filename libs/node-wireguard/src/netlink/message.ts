@@ -64,7 +64,7 @@ export function readMessages(datagram: Uint8Array): readonly NetlinkMessage[] {
 
 /** Returns the error that an ERROR or DONE message reports, or undefined on success. */
 export function readOutcome({ type, flags, payload }: NetlinkMessage): NetlinkError | undefined {
-  if (payload.length < 4) throw new NetlinkFormatError("an answer without an error number");
+  if (payload.length < 4) throw new NetlinkFormatError("a response without an error number");
   const errno = -viewOf(payload).getInt32(0, true);
   if (errno === 0) return undefined;
   if ((flags & NLM_F.ACK_TLVS) === 0) return new NetlinkError(errno);

@@ -167,7 +167,7 @@ export class Controller implements AsyncDisposable {
     const outcome = (await this.#reconcile(key, signal)) ?? DONE;
     signal.throwIfAborted();
     const isOutcome = outcome.kind === "done" || (outcome.kind === "again" && outcome.afterMs >= 0);
-    if (!isOutcome) throw new TypeError(`${this.name} ${key} answered neither done nor again after a time`);
+    if (!isOutcome) throw new TypeError(`${this.name} ${key} returned neither done nor again(ms)`);
     return outcome;
   }
 
@@ -211,6 +211,6 @@ function describe(error: unknown): string {
   try {
     return describeError(error);
   } catch {
-    return "something that has no text was thrown";
+    return "a value that cannot be converted to a string was thrown";
   }
 }

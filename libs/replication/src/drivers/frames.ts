@@ -27,7 +27,8 @@ export class FrameReader {
     if (this.#size < HEADER_BYTES) return undefined;
     if ((this.#parts[0]?.length ?? 0) < HEADER_BYTES) this.#join();
     const length = (this.#parts[0] as Buffer).readUInt32BE();
-    if (length > MAX_MESSAGE_BYTES) throw new RangeError(`a message of ${length} bytes`);
+    if (length > MAX_MESSAGE_BYTES)
+      throw new RangeError(`a message of ${length} bytes exceeds the size limit`);
     if (this.#size < HEADER_BYTES + length) return undefined;
     const all = this.#join();
     this.#parts = all.length > HEADER_BYTES + length ? [all.subarray(HEADER_BYTES + length)] : [];

@@ -152,7 +152,7 @@ async function fill(
     writeFileSync(file, bytes);
   }
   if (damaged.length === 0 && fileHash.digest("hex") !== hash) {
-    throw new RestoreError(`the blocks of ${path} do not make the file that its leader read`, []);
+    throw new RestoreError(`the blocks of ${path} do not match the file that the leader read`, []);
   }
   return damaged;
 }

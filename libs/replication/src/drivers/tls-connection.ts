@@ -124,7 +124,10 @@ export class OutboundConnection {
   #secured(socket: TLSSocket, own: Credentials): void {
     try {
       const peer = peerOf(socket, own, socket.remoteAddress ?? "", this.#options);
-      if (peer !== this.#to) throw new CertificateError(`${peer} answers at the address of ${this.#to}`);
+      if (peer !== this.#to)
+        throw new CertificateError(
+          `expected ${this.#to} at this address, but the certificate is for ${peer}`,
+        );
     } catch (error) {
       this.#options.logger.warn("closed the connection to a replica", {
         to: this.#to,

@@ -4,7 +4,7 @@ import { readFileIfExists } from "@cluster-os/std/drivers";
 const CAP_SYS_TIME = 25n;
 
 /**
- * Returns whether this host may set its clock. It checks the capabilities of process 1, because the caller may have dropped
+ * Returns whether this host may set its clock. It checks the capabilities of PID 1, because the caller may have dropped
  * CAP_SYS_TIME. In a container, the clock belongs to the container's host.
  */
 export async function canSetClock(root: string = "/"): Promise<boolean> {

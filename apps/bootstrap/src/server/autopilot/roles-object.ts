@@ -111,7 +111,7 @@ export class RolesObject {
   /** Writes the next roles epoch. Returns false if the object has changed since it was read. */
   async decide(roles: Omit<Roles, "pause">): Promise<boolean> {
     const read = this.#read;
-    if (!read) throw new Error("roles are decided only after they were read");
+    if (!read) throw new Error("the roles must be read before they are updated");
     const { data } = toObject(roles);
     return this.#kube.replace(RESOURCES.configMap, { ...read, data: data ?? {} }).then(
       () => true,

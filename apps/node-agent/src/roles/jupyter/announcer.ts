@@ -18,11 +18,11 @@ export type AnnouncerStatus = Pick<JupyterNodeStatus, "mdns" | "message">;
 
 const FAILED: AnnouncerStatus = {
   mdns: "Failed",
-  message: `Avahi does not run, so ${FRONT_DOOR_HOST} is not announced; see \`journalctl -u ${MDNS_UNIT}\``,
+  message: `Avahi is not running, so ${FRONT_DOOR_HOST} is not announced; see \`journalctl -u ${MDNS_UNIT}\``,
 };
 const NAME_IN_USE: AnnouncerStatus = {
   mdns: "NameInUse",
-  message: `another machine on the network, perhaps of another cluster, announces ${FRONT_DOOR_HOST}; open a node's address instead`,
+  message: `another host on the network, possibly in another cluster, announces ${FRONT_DOOR_HOST}; open a node's address instead`,
 };
 
 /** Runs Avahi while this node is elected to announce cluster-os.local. */

@@ -93,8 +93,8 @@ export class Door {
   #fail(action: "start" | "reload", error: unknown): void {
     const problem =
       action === "start"
-        ? "haproxy does not start"
-        : "haproxy refused the new configuration and keeps the old one";
+        ? "haproxy failed to start"
+        : "haproxy rejected the new configuration and keeps the old one";
     this.#context.logger.error(problem, { error: describeError(error) });
     this.#status = {
       frontDoor: action === "start" ? "Failed" : "Serving",

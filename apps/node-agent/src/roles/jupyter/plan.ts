@@ -70,5 +70,5 @@ export function planConsole({ url, cluster }: FrontDoorSpec, setupCode: string |
 }
 
 function portInUse(port: number, consequence: string): string {
-  return `another program listens on port ${port}, so ${consequence}; find it with \`ss -ltnp 'sport = :${port}'\` and stop or move it`;
+  return `another process is listening on port ${port}, so ${consequence}; find it with \`ss -ltnp 'sport = :${port}'\` and stop or move it`;
 }

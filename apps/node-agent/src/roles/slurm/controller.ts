@@ -52,13 +52,13 @@ export type ControllerAction =
   | { readonly kind: "give-lease-back" };
 
 type StopReason =
-  | "not the holder"
-  | "another epoch"
-  | "another leads"
-  | "state not kept"
-  | "release wanted"
+  | "not the Lease holder"
+  | "controller epoch changed"
+  | "another replica is the leader"
+  | "local replica lost"
+  | "Lease release requested"
   /** This is the only setting that slurmctld cannot reload. */
-  | "another signer";
+  | "signer changed";
 
 /** Plans the changes to the controller. fencing.ts decides its deadline. */
 export function planController(
@@ -95,7 +95,7 @@ export function planController(
  * saves on exit is replicated for the next controller. systemd stops slurmrestd and slurmdbd together with slurmctld.
  */
 function planLeaving({ unit, state, database }: ControllerObserved): readonly ControllerAction[] {
-  if (isUnitUp(unit)) return [{ kind: "stop-controller", why: "not the holder" }];
+  if (isUnitUp(unit)) return [{ kind: "stop-controller", why: "not the Lease holder" }];
   // slurmdbd was started for a slurmctld that never ran.
   if (unit !== "deactivating" && database && isUnitUp(database.unit)) return [{ kind: "stop-database" }];
   const hasMajority = state.kind === "open" && state.status.heldUntil !== undefined;
@@ -125,12 +125,12 @@ function whyStop(
   { lease, config }: DesiredController,
   replicaRole: ReplicaRole,
 ): StopReason | undefined {
-  if (replicaRole === "outvoted") return "another leads";
-  if (signer !== undefined && signer !== signerOf(config.files)) return "another signer";
+  if (replicaRole === "outvoted") return "another replica is the leader";
+  if (signer !== undefined && signer !== signerOf(config.files)) return "signer changed";
   if (!fencer || fencer.state === "waiting") return undefined;
-  if (fencer.epoch !== lease.epoch) return "another epoch";
+  if (fencer.epoch !== lease.epoch) return "controller epoch changed";
   // slurmctld ran in this epoch, but the local replica was lost. The other replicas have all acknowledged changes.
-  return replicaRole === "follows" ? "state not kept" : undefined;
+  return replicaRole === "follows" ? "local replica lost" : undefined;
 }
 
 /**
@@ -154,7 +154,7 @@ function planRelease(
   lease: SlurmLease,
   replicaRole: ReplicaRole,
 ): readonly ControllerAction[] {
-  if (isUnitUp(unit)) return [{ kind: "stop-controller", why: "release wanted" }];
+  if (isUnitUp(unit)) return [{ kind: "stop-controller", why: "Lease release requested" }];
   if (unit === "deactivating") return [];
   switch (replicaRole) {
     case "leads":

@@ -20,7 +20,7 @@ const RELOADS_AFTER_BOOT = 3;
 const AFTER_OUTAGE_MS = 60_000;
 
 /**
- * Decides when slurmd must register again. By itself it registers at its own start, at slurmctld's start, and rarely after that.
+ * Decides when slurmd must register again. Unprompted, it registers when it or slurmctld starts, and rarely after that.
  * Without this, a node that was marked down would stay down, and jobs that ended in a failover or a reboot would keep their resources.
  */
 export class RegistrationWatch {

@@ -191,6 +191,8 @@ export class Etcd {
 
   #parse(call: string, { status, body }: HttpsResponse): unknown {
     if (status === 200) return JSON.parse(body) as unknown;
-    throw new KubernetesError(`etcd at ${this.#url} answered ${status} to ${call}: ${body.slice(0, 300)}`);
+    throw new KubernetesError(
+      `etcd at ${this.#url} returned HTTP ${status} for ${call}: ${body.slice(0, 300)}`,
+    );
   }
 }

@@ -151,8 +151,8 @@ async function catchUp(
   await host.makeFolder(PATHS.etcdFolder, 0o700);
   const args = etcdArguments(request, cluster, context.host.patience);
   // The second message appears if the log is short enough to be replicated without a snapshot.
-  const said = /"msg":"(applied snapshot|ready to serve client requests)"/;
-  await runEtcdUntil(context, { args, logPath, donePattern: said, what: "the other members' data" }, signal);
+  const donePattern = /"msg":"(applied snapshot|ready to serve client requests)"/;
+  await runEtcdUntil(context, { args, logPath, donePattern, what: "the other members' data" }, signal);
 }
 
 async function becomeVoter(

@@ -33,7 +33,9 @@ export async function downloadHttps(
 /** Writes the decoded lines of a response to `path`. Throws unless the status is 200. */
 export async function saveLines(incoming: IncomingMessage, { path, decode }: DownloadTarget): Promise<void> {
   if (incoming.statusCode !== 200)
-    throw new Error(`answered ${incoming.statusCode}: ${(await text(incoming)).slice(0, 300)}`);
+    throw new Error(
+      `the server returned HTTP ${incoming.statusCode}: ${(await text(incoming)).slice(0, 300)}`,
+    );
   await mkdir(dirname(path), { recursive: true });
   const temporary = `${path}.draft`;
   await rm(temporary, { force: true });

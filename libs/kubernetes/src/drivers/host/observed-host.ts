@@ -34,7 +34,7 @@ export function observedHost(host: Host, onChange: (change: string) => void): Ho
       return host.move(from, to);
     },
     converse: (socketPath, line) => {
-      if (!line.startsWith("show ")) onChange(`tell ${socketPath}: ${line}`);
+      if (!line.startsWith("show ")) onChange(`send to ${socketPath}: ${line}`);
       return host.converse(socketPath, line);
     },
   };

@@ -68,7 +68,7 @@ const APPROVED = {
   type: "Approved",
   status: "True",
   reason: "ClusterOsServer",
-  message: "asked for by this server itself",
+  message: "requested and approved by this server",
 };
 
 function signingRequest(name: string, csrPem: string, expirationSeconds: number): CertificateSigningRequest {

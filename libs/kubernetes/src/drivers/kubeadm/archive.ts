@@ -39,11 +39,11 @@ export async function moveToArchive(
   const stamp = new Date(clock.wallTime()).toISOString().replace(/[-:]|\.\d+/g, "");
   // Never overwrite an earlier archive, even one from the same second.
   const taken = await host.list(ARCHIVE_DIRECTORY);
-  let folder = `${ARCHIVE_DIRECTORY}/${stamp}`;
-  for (let count = 2; taken.includes(basename(folder)); count += 1)
-    folder = `${ARCHIVE_DIRECTORY}/${stamp}-${count}`;
+  let directory = `${ARCHIVE_DIRECTORY}/${stamp}`;
+  for (let count = 2; taken.includes(basename(directory)); count += 1)
+    directory = `${ARCHIVE_DIRECTORY}/${stamp}-${count}`;
   await host.makeFolder(ARCHIVE_DIRECTORY, 0o700);
   for (const [part, paths] of Object.entries(parts))
-    for (const path of paths) await host.move(path, `${folder}/${part}/${basename(path)}`);
-  logger.info("archived the control plane's state", { folder });
+    for (const path of paths) await host.move(path, `${directory}/${part}/${basename(path)}`);
+  logger.info("archived the control plane's state", { folder: directory });
 }

@@ -163,7 +163,7 @@ export class HostRepair {
     this.#mayHavePortRules = true;
     if (await setNodePorts(this.#context, openPorts, signal)) {
       const ports = openPorts.map(({ protocol, first, last }) => `${first}-${last}/${protocol}`);
-      this.#context.logger.info("set the rules that lead open ports to NodePort Services", { ports });
+      this.#context.logger.info("set the rules that forward open ports to NodePort Services", { ports });
     }
     this.#mayHavePortRules = openPorts.length > 0;
   }

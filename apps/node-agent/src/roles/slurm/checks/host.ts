@@ -22,7 +22,7 @@ const HARMLESS_EXIT_CODES = [0, 2, 3, 14];
 /** The local files, devices and programs that the node checks use, below `root`. */
 export class CheckedHost {
   readonly #root: string;
-  /** GPUs whose nvidia-smi has not ended. It can hang in the driver, where no signal ends it. */
+  /** GPUs whose nvidia-smi has not exited. It can hang in the driver, where no signal can kill it. */
   readonly #queried = new Set<string>();
 
   constructor(root = "/") {
