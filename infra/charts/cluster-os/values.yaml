@@ -1,18 +1,18 @@
-# bootstrap installs this chart with these values; the image's name is filled in when the package is built.
-# What holds for each operator: clusternode-operator, slurm-operator and workspace-operator.
+# bootstrap installs this chart with these values. The image name is filled in when the package is built.
+# Settings for all operators: clusternode-operator, slurm-operator and workspace-operator.
 operators:
   image:
-    # Machines pull nothing: the image comes with the Debian package. It has all programs.
+    # The image is never pulled: the Debian package includes it. It contains all operators.
     repository: registry.local/cluster-os/operators
     # Empty: the chart's appVersion.
     tag: ""
     pullPolicy: IfNotPresent
-  # Of each operator, and at most one per node. One leads, and the others stand by.
+  # Replicas per operator, at most one per node. One is the leader, and the others are standbys.
   replicas: 2
   # debug, info, warn or error.
   logLevel: info
-  # How many times slower than usual the machines are: leases and answers get that much more time. bootstrap sets what
-  # the machines' file says.
+  # Timeout scale for slow nodes: it multiplies lease durations and request timeouts. bootstrap sets it from the config file
+  # (cluster-os.yaml).
   patience: 1
   priorityClassName: system-cluster-critical
   resources:
@@ -22,9 +22,9 @@ operators:
     limits:
       cpu: "1"
       memory: 192Mi
-  # Labels a node must have to run it. Empty: any node, servers preferred.
+  # Labels that a node must have to run the operators. Empty: any node, with a preference for servers.
   nodeSelector: {}
-  # Laid beside those that let it run on servers and leave a lost machine quickly.
+  # Added to the default tolerations, which allow servers and shorten the eviction from a failed node.
   extraTolerations: []
 addons:
   # metrics-server and the NetworkPolicy controller. The tag is filled in when the package is built.

@@ -1,16 +1,16 @@
-# Three nodes on one machine, with docker or podman. How to get the image and the secret: README.md beside this file.
+# Three nodes on one host, with Docker or Podman. README.md explains how to create the image and the secret.
 name: cluster-os
 
 x-node: &node
   image: localhost/cluster-os-node:0.2.0
-  # Not a sandbox: a node mounts, makes network interfaces and runs containers of its own. This also gives it /dev/fuse for
+  # Not a sandbox: a node mounts file systems, creates network interfaces and runs containers. This also gives it /dev/fuse for
   # /home, and loop devices for software environments.
   privileged: true
-  # Its own tree of control groups (v2), which systemd in it takes over.
+  # A private cgroup v2 hierarchy, which the container's systemd manages.
   cgroup: private
   # Ceph, Kubernetes and jobs together exceed podman's default of 2048 threads.
   pids_limit: -1
-  # docker would mount /run without the right to execute, and containerd's shims start from there.
+  # Docker would mount /run with noexec, and containerd's shims start from there.
   tmpfs:
     - /run:exec,mode=755
     - /tmp:exec,mode=1777

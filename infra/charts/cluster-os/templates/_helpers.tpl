@@ -1,4 +1,4 @@
-{{/* Those that the chart runs, alike in all but their rights. Other templates get one as a dict of its name and the root. */}}
+{{/* The chart's operators, which differ only in their RBAC rules. Other templates take one as a dict of its name and the root. */}}
 {{- define "cluster-os.operators" -}}
 clusternode-operator slurm-operator workspace-operator
 {{- end }}
@@ -18,7 +18,7 @@ app.kubernetes.io/version: {{ .root.Chart.AppVersion | quote }}
 {{ .Values.operators.image.repository }}:{{ .Values.operators.image.tag | default .Chart.AppVersion }}
 {{- end }}
 
-{{/* What every container here may do: nothing but run. */}}
+{{/* The security context of every container: no privileges. */}}
 {{- define "cluster-os.containerSecurity" -}}
 allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true

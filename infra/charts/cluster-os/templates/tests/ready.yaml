@@ -1,4 +1,4 @@
-# helm test: each operator answers that its caches are filled, through its Service.
+# helm test: checks through each operator's Service that its caches are synced.
 apiVersion: v1
 kind: Pod
 metadata:
