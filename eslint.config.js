@@ -1,7 +1,7 @@
 import nx from "@nx/eslint-plugin";
 import tseslint from "typescript-eslint";
 
-/** Who may import whom; tools/repository/layering.test.ts gives the reasons. */
+/** The layers that each layer may import. tools/repository/layering.test.ts gives the reasons. */
 const layers = {
   base: ["base"],
   core: ["base", "core"],
@@ -10,7 +10,7 @@ const layers = {
   app: ["base", "core", "edge", "test"],
 };
 
-/** Rules for the arrows between projects; `more` widens them for some files. */
+/** Builds the rule for dependencies between projects. `more` allows additional ones for some files. */
 const boundaries = (more = {}) => [
   "error",
   {
@@ -40,7 +40,7 @@ export default tseslint.config(
         "error",
         {
           selector: "ExportDefaultDeclaration",
-          message: "Export by name: one word for one thing everywhere.",
+          message: "Use a named export, so that every importer uses the same name.",
         },
       ],
       "@typescript-eslint/consistent-type-imports": ["error", { fixStyle: "separate-type-imports" }],
@@ -48,11 +48,11 @@ export default tseslint.config(
         "error",
         { considerDefaultExhaustiveForUnions: true },
       ],
-      // "_lock" and the like are named to be held, not read.
+      // Variables such as "_lock" only hold a resource and are never read.
       "@typescript-eslint/no-unused-vars": ["error", { argsIgnorePattern: "^_", varsIgnorePattern: "^_" }],
-      // An interface's promise is kept by functions that have nothing to wait for.
+      // A function may be async only to implement an interface that returns a promise.
       "@typescript-eslint/require-await": "off",
-      // Numbers in a message need no ceremony.
+      // Messages may interpolate numbers and booleans without a conversion.
       "@typescript-eslint/restrict-template-expressions": [
         "error",
         { allowNumber: true, allowBoolean: true },
@@ -64,7 +64,7 @@ export default tseslint.config(
     rules: {
       // Chai's assertions are properties.
       "@typescript-eslint/no-unused-expressions": "off",
-      // What ships carries no test rig; its tests may, for example a real API server.
+      // Production code must not import the test layer. Its tests may, for example to run a real API server.
       "@nx/enforce-module-boundaries": boundaries({ edge: [...layers.edge, "test"] }),
     },
   },

@@ -111,9 +111,9 @@ async function reportFalsePositives(
 /** Prints each cell as soon as it is computed, so that an interrupted run still yields results. */
 async function countCell(pool: Pool, task: Extract<Task, { kind: "deaths" }>): Promise<FalsePositives> {
   const counted = await pool.run<FalsePositives>(task);
-  const { deaths, reports: verdicts } = counted;
+  const { deaths, reports } = counted;
   const names = `${SCENARIOS[task.scenario]?.name}; ${VARIANTS[task.variant]?.name}`;
-  console.error(`${names}: ${deaths} false positives (${verdicts} reports)`);
+  console.error(`${names}: ${deaths} false positives (${reports} reports)`);
   return counted;
 }
 

@@ -15,7 +15,7 @@ describe("the released packages", () => {
 
   afterEach(() => rm(directory, { recursive: true }));
 
-  it("cannot be built without the commit, and the error says how to get it", async () => {
+  it("cannot be built without the commit, and the error explains how to get it", async () => {
     const error = await releasedPackages(directory, LAST_RELEASE, directory).catch((error: unknown) => error);
     expect(String(error)).to.include(LAST_RELEASE.commit).and.include("git fetch --unshallow");
     expect(await readdir(directory)).to.deep.equal([".git"]);

@@ -44,7 +44,7 @@ export async function debianRootKey(): Promise<string> {
 
 /** Needs root and the network, unless it is cached. */
 export async function debianRoot(): Promise<string> {
-  const folder = await cachedBuild(join(CACHE, "jupyter/debian"), await debianRootKey(), async (draft) => {
+  const directory = await cachedBuild(join(CACHE, "jupyter/debian"), await debianRootKey(), async (draft) => {
     const root = join(draft, "root");
     await execa(BUILDER, ["trixie", PACKAGES.join(","), root], { stdout: process.stderr, stderr: "inherit" });
     for (const path of HOST_FILES) await rm(join(root, path), { force: true });
@@ -55,7 +55,7 @@ export async function debianRoot(): Promise<string> {
     await writeFile(join(root, "etc/hosts"), "127.0.0.1 localhost\n::1 localhost\n");
     await mkdir(join(root, SERVER_TREE), { recursive: true });
   });
-  return join(folder, "root");
+  return join(directory, "root");
 }
 
 /**

@@ -9,9 +9,9 @@ import { cachedLayer, writeLayeredImage } from "./layered-image.ts";
 import { npmClosure } from "./npm-closure.ts";
 
 describe("the build of cluster-os-jupyter", () => {
-  let folder = "";
-  beforeEach(async () => (folder = await mkdtemp(join(tmpdir(), "cluster-os-jupyter-"))));
-  afterEach(() => rm(folder, { recursive: true }));
+  let directory = "";
+  beforeEach(async () => (directory = await mkdtemp(join(tmpdir(), "cluster-os-jupyter-"))));
+  afterEach(() => rm(directory, { recursive: true }));
 
   async function write(path: string, content: string): Promise<string> {
     await mkdir(dirname(path), { recursive: true });
@@ -20,14 +20,14 @@ describe("the build of cluster-os-jupyter", () => {
   }
 
   const layerWith = (name: string) =>
-    cachedLayer(join(folder, "cache"), keyOf(name), async (root) =>
+    cachedLayer(join(directory, "cache"), keyOf(name), async (root) =>
       dirname(await write(join(root, name), name)),
     );
 
   it("packs a layer once", async () => {
     const first = await layerWith("a");
     expect(
-      await cachedLayer(join(folder, "cache"), keyOf("a"), () => expect.fail("packed again")),
+      await cachedLayer(join(directory, "cache"), keyOf("a"), () => expect.fail("packed again")),
     ).to.deep.equal(first);
     expect(first.digest).to.equal(
       `sha256:${createHash("sha256")
@@ -37,11 +37,13 @@ describe("the build of cluster-os-jupyter", () => {
   });
 
   it("keeps the file times of a Debian root, and drops its setuid bits and devices", async () => {
-    const root = join(folder, "debian");
+    const root = join(directory, "debian");
     await chmod(await write(join(root, "su"), ""), 0o4755);
     await utimes(join(root, "su"), 1e9, 1e9);
     await write(join(root, "dev/null"), "");
-    const { file } = await cachedLayer(join(folder, "cache"), keyOf("debian"), () => Promise.resolve(root));
+    const { file } = await cachedLayer(join(directory, "cache"), keyOf("debian"), () =>
+      Promise.resolve(root),
+    );
     const { stdout } = await execa("tar", ["--utc", "-tvf", file]);
     expect(stdout)
       .to.match(/^-rwxr-xr-x .* 2001-09-09 .*\/su$/m)
@@ -50,7 +52,7 @@ describe("the build of cluster-os-jupyter", () => {
 
   it("writes an image with its layers in order, its user and its reference", async () => {
     const layers = [await layerWith("lower"), await layerWith("upper")];
-    const file = join(folder, "out/image.tar");
+    const file = join(directory, "out/image.tar");
     await writeLayeredImage(
       { reference: "registry.local/one:1", layers, config: { User: "65532", Env: [] } },
       file,
@@ -73,11 +75,11 @@ describe("the build of cluster-os-jupyter", () => {
     const packages = { a: ["b", "@s/c"], "a/node_modules/b": ["a"], b: [], "@s/c": [], broken: ["absent"] };
     for (const [path, names] of Object.entries(packages)) {
       const dependencies = Object.fromEntries(names.map((name) => [name, "*"]));
-      await write(join(folder, "node_modules", path, "package.json"), JSON.stringify({ dependencies }));
+      await write(join(directory, "node_modules", path, "package.json"), JSON.stringify({ dependencies }));
     }
-    expect(await npmClosure(folder, "a")).to.deep.equal(
+    expect(await npmClosure(directory, "a")).to.deep.equal(
       ["@s/c", "a", "a/node_modules/b"].map((path) => `node_modules/${path}`),
     );
-    expect(await npmClosure(folder, "broken").catch(String)).to.include("absent is not installed");
+    expect(await npmClosure(directory, "broken").catch(String)).to.include("absent is not installed");
   });
 });

@@ -19,7 +19,7 @@ export async function environmentKey(): Promise<string> {
 
 /** The requirements, installed and compiled. Needs root and the host's package index, unless it is cached. */
 export async function environment(): Promise<string> {
-  const folder = await cachedBuild(
+  const directory = await cachedBuild(
     join(CACHE, "jupyter/environment"),
     await environmentKey(),
     async (draft) => {
@@ -43,14 +43,14 @@ export async function environment(): Promise<string> {
       await rm(wheels, { recursive: true });
     },
   );
-  return join(folder, "tree");
+  return join(directory, "tree");
 }
 
 async function pipOf(root: string): Promise<string> {
-  const folder = join(root, "usr/share/python-wheels");
-  const wheel = (await readdir(folder)).find((name) => name.startsWith("pip-"));
-  if (wheel === undefined) throw new Error(`${folder} has no wheel of pip`);
-  return join(folder, wheel, "pip");
+  const directory = join(root, "usr/share/python-wheels");
+  const wheel = (await readdir(directory)).find((name) => name.startsWith("pip-"));
+  if (wheel === undefined) throw new Error(`${directory} has no wheel of pip`);
+  return join(directory, wheel, "pip");
 }
 
 /** Copies this repository's part of the tree to the new directory `out`: the hub's module and the example notebooks. */

@@ -33,7 +33,7 @@ describe("ensure-slurm.sh", () => {
   }
 
   for (const version of ["23.11.4-1.2ubuntu5", "(none)"]) {
-    it(`needs the source where the candidate is ${version}, and refuses it without a signature`, async () => {
+    it(`needs the source where the candidate is ${version}, and rejects it without a signature`, async () => {
       const { exitCode, all } = await runWith(version);
       expect(exitCode).to.equal(1);
       expect(all).to.include("is not signed").and.include("with a valid Debian signature");

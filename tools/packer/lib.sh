@@ -5,7 +5,7 @@
 
 templates=(debian gpu ubuntu)
 cache="${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}"
-# Without CHECKPOINT_DISABLE, Packer reports each run to its makers.
+# Without CHECKPOINT_DISABLE, Packer reports each run to HashiCorp.
 export CHECKPOINT_DISABLE=1 PACKER_CACHE_DIR="$cache/packer/downloads"
 
 fail() {

@@ -62,7 +62,7 @@ describe("Packer", function () {
   });
 
   describe("is started by build.sh", () => {
-    // Records what a build is given, in place of running a VM.
+    // Records the build's inputs instead of running a VM.
     beforeEach(() => {
       for (const name of ALL_PACKAGES) write(`dist/${name}_1.2.3_amd64.deb`, "");
       write("tools/deb/packages.ts", readFileSync(join(REPOSITORY, "tools/deb/packages.ts"), "utf8"));
@@ -134,7 +134,7 @@ describe("Packer", function () {
     });
   });
 
-  describe("loses its access", () => {
+  describe("has its access removed", () => {
     const KEY = "ssh-ed25519 AAAAbuild packer\n";
     const removeAccess = () =>
       run("infra/packer/guest/remove-access.sh", {}, [join(checkout, "key.pub"), join(checkout, "guest")]);
@@ -145,7 +145,7 @@ describe("Packer", function () {
       write("guest/etc/cloud/cloud.cfg.d/99-installer.cfg", KEY);
     });
 
-    it("to the image", async () => {
+    it("from the image", async () => {
       expect((await removeAccess()).exitCode).to.equal(0);
       expect((await execa({ reject: false })`grep -r AAAAbuild ${checkout}/guest`).stdout).to.equal("");
     });

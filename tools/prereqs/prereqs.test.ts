@@ -85,7 +85,7 @@ describe("prerequisites", () => {
     ]);
   });
 
-  it("of an unknown purpose are refused", async () => {
+  it("of an unknown purpose are rejected", async () => {
     const { exitCode, stdout, stderr } = await run("verify.sh", ["build", "bild"]);
     expect({ exitCode, stdout }).to.deep.equal({ exitCode: 2, stdout: "" });
     expect(stderr).to.include("unknown purpose bild");

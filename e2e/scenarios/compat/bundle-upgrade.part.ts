@@ -12,10 +12,10 @@ const SHOW_VERSION = ["dpkg-query", "--show", "--showformat=${Version}", "cluste
 /** The Kubernetes package is large, and does not depend on the others' version. */
 const LIST_PACKAGES = "dpkg-query --list 'cluster-os*' | awk '/^ii/ && $2 !~ /kubernetes|k3s/ { print $2 }'";
 const CLEAN_UP = `scancel --name=${JOB_NAME}; cluster-os upgrade cancel; rm -f ${BUNDLE}`;
-/** The command waits without a limit. Ending it before the test's timeout keeps its output. */
+/** The command has no timeout. Killing it before the test's timeout keeps its output. */
 const COMMAND_MINUTES = 18;
 
-/** For any healthy cluster with idle nodes. It ends with the checkout's packages under a higher version. */
+/** Runs on any healthy cluster with idle nodes, and leaves the checkout's packages installed under a higher version. */
 export function describeBundleUpgrade(lab: Lab): void {
   describe("cluster-os upgrade BUNDLE (disruptive)", function () {
     this.timeout((COMMAND_MINUTES + 10) * MINUTE_MS);

@@ -48,7 +48,7 @@ describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every fea
   after(() => tolerateOutages(0));
   after(tearDownLab);
 
-  /** A failed check does not end the scenario, but a failed step of the upgrade fails the later steps at once. */
+  /** A failed check does not abort the scenario, but a failed step of the upgrade fails the later steps immediately. */
   async function advance(step: () => Promise<unknown>): Promise<void> {
     expect(hasStalled, "an earlier step of the upgrade failed").to.equal(false);
     await step().catch(async (error: unknown) => {

@@ -43,7 +43,7 @@ describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded n
 
   after(tearDownLab);
 
-  it("the release takes a user, a file, an object, a held job and a running one", async () => {
+  it("the release accepts a user, a file, an object, a held job and a running one", async () => {
     await applyExample("slurmcluster.yaml");
     await waitForUser(await lab.machines());
     await must(["shell", "m1", "--", "su", "-", USER, "-c", "cat >notes.txt"], { input: TEXT });

@@ -68,7 +68,7 @@ export class Rollout {
     return eventually("no pause", () => must(["resume"]));
   }
 
-  /** Fails at once if the command has failed. */
+  /** Fails immediately if the command has failed. */
   async #waitFor(what: string, condition: () => Promise<boolean>): Promise<void> {
     try {
       await timed(what, async () => this.#result !== undefined || condition(), NODE_TIMEOUT_MS);

@@ -1,4 +1,4 @@
-/** Makes newer builds from the checkout's packages by replacing only their control archives, which takes seconds. */
+/** Creates newer builds from the checkout's packages by replacing only their control archives, which takes seconds. */
 import { copyFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -31,7 +31,7 @@ export class UserData {
   readonly #hub: HubAccess;
   readonly #user: HubUser;
   readonly #password: string;
-  /** What the released cluster reported. */
+  /** The values that the released cluster reported before the upgrade. */
   readonly #before = { files: "", environment: "", failedJob: "", runningJob: "", pod: "" };
 
   private constructor(

@@ -47,7 +47,7 @@ export function commands(cluster: EnvironmentsCluster): void {
     });
   });
 
-  it("env import takes what env build made from a channel that the cluster cannot reach", async () => {
+  it("env import accepts the output of env build for a channel that the cluster cannot reach", async () => {
     const tiny = new TinyEnvironment(cluster);
     const [channel, bundle] = [join(directory, "channel"), join(directory, "tiny.bundle")];
     await writeChannel(channel, tiny.name, { version: 1 });

@@ -37,7 +37,7 @@ export class TinyEnvironment {
     return `channels:\n  - ${channel}/\ndependencies:\n  - greeter ${version}.*\n`;
   }
 
-  /** Publishes a release and asks for it, without waiting for the build. */
+  /** Publishes a release and requests it, without waiting for the build. */
   async request(release: Release): Promise<void> {
     await this.publish(release);
     await applyEnvironment(this.name, this.file(release.version));

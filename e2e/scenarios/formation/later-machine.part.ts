@@ -13,7 +13,7 @@ export function describeLaterMachine(lab: Lab): void {
   let machine: Machine;
   let name = "";
 
-  it("waits for approval while the ClusterConfiguration requires it, whatever the servers' config files say", async () => {
+  it("waits for approval while the ClusterConfiguration requires it, regardless of the servers' config files", async () => {
     await setAdmissionMode("Approve");
     const file = await must(["shell", "m1", "--", "cat", "/etc/cluster-os/cluster-os.yaml"]);
     machine = await lab.add(`${file}zone: room-2\n`);

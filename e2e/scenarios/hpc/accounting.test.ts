@@ -84,7 +84,7 @@ function jobScripts(): void {
     expect(await batch("python3 -m venv env; env/bin/pip --version")).to.include(`/home/${user}/env/`);
   });
 
-  it("sbatch says that no mail will be sent without a relay", async () => {
+  it("sbatch reports that no mail will be sent without a relay", async () => {
     expect(await submit("--mail-type=END --wrap=true 2>&1")).to.include("no mail will be sent");
   });
 }

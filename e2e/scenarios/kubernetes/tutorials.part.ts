@@ -60,7 +60,7 @@ export function tutorials(cluster: KubernetesCluster): void {
     ["gossip", 8686, "TCP"],
     ["WireGuard", 51_820, "UDP"],
   ] as const)
-    it(`a LoadBalancer Service does not get the port of ${use}, and an event says so`, async () => {
+    it(`a LoadBalancer Service does not get the port of ${use}, and an event reports that`, async () => {
       const name = use.toLowerCase();
       await ns.expose(name, port, protocol);
       await eventually("the event", async () =>

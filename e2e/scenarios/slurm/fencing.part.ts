@@ -21,20 +21,20 @@ const TWO_LEASES_MS = 12_000;
 
 interface Fault {
   readonly what: string;
-  readonly begin: (lab: Lab, machine: Machine, others: readonly Machine[]) => Promise<unknown>;
-  readonly end: (lab: Lab, machine: Machine) => Promise<unknown>;
+  readonly inject: (lab: Lab, machine: Machine, others: readonly Machine[]) => Promise<unknown>;
+  readonly heal: (lab: Lab, machine: Machine) => Promise<unknown>;
 }
 
 const FAULTS: readonly Fault[] = [
   {
     what: "is cut off from the others",
-    begin: (lab, { number }, others) => lab.partition([[number], others.map((other) => other.number)]),
-    end: (lab) => lab.heal(),
+    inject: (lab, { number }, others) => lab.partition([[number], others.map((other) => other.number)]),
+    heal: (lab) => lab.heal(),
   },
   {
     what: "is frozen completely, and resumes later",
-    begin: (_, machine) => freezeAll(machine),
-    end: (_, machine) => thawAll(machine),
+    inject: (_, machine) => freezeAll(machine),
+    heal: (_, machine) => thawAll(machine),
   },
 ];
 
@@ -56,7 +56,7 @@ export function describeFencing(lab: Lab): void {
 
       let next = controller;
       const tookOver = async () => (await slurmctldLogTimes(next, TOOK_OVER)).at(-1) ?? NaN;
-      await fault.begin(lab, controller, others);
+      await fault.inject(lab, controller, others);
       const twoLeases = delay(TWO_LEASES_MS);
       try {
         await timed("another controller", async () => {
@@ -70,7 +70,7 @@ export function describeFencing(lab: Lab): void {
         });
         await twoLeases;
       } finally {
-        await fault.end(lab, controller);
+        await fault.heal(lab, controller);
       }
 
       await timed("all idle", async () => (await nodeStates(user.number))?.["idle"] === others.length + 1);

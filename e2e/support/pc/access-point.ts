@@ -33,8 +33,8 @@ export async function addWifi(pc: Pc, ssid: string, passphrase: string): Promise
 }
 
 /**
- * Waits for a DHCP lease on the WiFi card. On a busy emulator, the access point can give up the key handshake without telling the
- * station, which then still reports a connection. Restarting the station's iwd repeats the handshake.
+ * Waits for a DHCP lease on the WiFi card. On a busy emulator, the access point can give up the key handshake without notifying
+ * the station, which then still reports a connection. Restarting the station's iwd repeats the handshake.
  */
 export async function untilWifiLease(pc: Pc): Promise<void> {
   const hasLease = async (): Promise<boolean> => {

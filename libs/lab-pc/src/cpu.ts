@@ -2,9 +2,9 @@ import type { Pc } from "./pc.ts";
 
 /** CPU seconds since boot. */
 export interface CpuUse {
-  /** Of the Cluster-OS programs that are running: the daemons, the console and the operators. */
+  /** CPU time of the running Cluster-OS processes: the daemons, the console and the operators. */
   readonly own: number;
-  /** Of the whole machine, including the kernel. */
+  /** CPU time of the whole host, including the kernel. */
   readonly total: number;
 }
 

@@ -1,4 +1,4 @@
-/** Questions to the node that runs on an emulated PC. They use small programs, because starting the CLI is slow there. */
+/** Queries the node that runs on an emulated PC. The queries use small tools, because starting the CLI is slow there. */
 import {
   findCondition,
   LOCAL_API_SOCKET,

@@ -105,12 +105,12 @@ export class Pc {
     everyMs = 5_000,
   ): Promise<void> {
     const started = performance.now();
-    const look = async (): Promise<true | string | undefined> => {
+    const check = async (): Promise<true | string | undefined> => {
       const fault = await this.#fault();
       if (fault === undefined) return (await condition()) || undefined;
       return (await condition().catch(() => false)) || fault;
     };
-    const outcome = await waitFor(look, {
+    const outcome = await waitFor(check, {
       what: `${this.name}: ${what}`,
       timeoutMs: minutes * MINUTE_MS,
       everyMs,

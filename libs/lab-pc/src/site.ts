@@ -13,7 +13,7 @@ export function built(name: string, makeTarget: string): string {
   return path;
 }
 
-/** What the emulated PCs of one scenario share: an isolated LAN, the tools tree, an SSH key, and folders for disks and logs. */
+/** Resources that a scenario's emulated PCs share: an isolated LAN, the tools tree, an SSH key, and disk and log directories. */
 export class Site {
   readonly folder: string;
   readonly logs: string;
@@ -29,7 +29,7 @@ export class Site {
     this.#tools = { tree: "", script: join(this.folder, "tools") };
   }
 
-  /** Starts from nothing, unless CLUSTER_OS_KEEP_LAB and --grep ask to continue with the PCs of an earlier run. */
+  /** Creates a new site, or reuses the PCs of an earlier run if both CLUSTER_OS_KEEP_LAB and --grep are set. */
   async open(ports: number): Promise<void> {
     const isFiltered = process.argv.some((arg) => /^(--f?grep|-[gf]$)/.test(arg));
     if (isKept() && isFiltered && existsSync(this.sshKey) && (await this.lan.isUp())) return this.openTools();
@@ -41,7 +41,7 @@ export class Site {
     await execa("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "test", "-f", this.sshKey]);
   }
 
-  /** Creates only the folder and the tools, which is enough to read images. */
+  /** Creates only the directory and the tools, which is enough to read images. */
   async openTools(): Promise<void> {
     const { stdout } = await execa(join(REPOSITORY, "tools/vm-image/build.sh"), ["tools"]);
     this.#tools = { ...this.#tools, tree: stdout };

@@ -2,7 +2,7 @@ import { expect } from "chai";
 import { readCpuUse } from "../src/cpu.ts";
 
 describe("readCpuUse", () => {
-  it("adds up Cluster-OS's own programs, and leaves out idle time and I/O waits", () => {
+  it("sums the Cluster-OS processes, and excludes idle time and I/O waits", () => {
     const processes = [
       "      40 /usr/lib/cluster-os/bin/node --max-semi-space-size=1 /usr/lib/cluster-os/bootstrap.js",
       "      12 /usr/lib/cluster-os/bin/node /usr/lib/cluster-os/slurm-operator.js --log-level info",

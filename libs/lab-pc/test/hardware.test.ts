@@ -22,7 +22,7 @@ describe("a PC's hardware", () => {
     expect(commandWith(env)).to.include("-accel kvm -cpu host -smp 4 -m 8192 ");
   });
 
-  it("refuses an unknown accelerator", () => {
+  it("rejects an unknown accelerator", () => {
     expect(() => commandWith({ CLUSTER_OS_VM_ACCEL: "xen" })).to.throw("CLUSTER_OS_VM_ACCEL");
   });
 });

@@ -62,7 +62,7 @@ export class JupyterClient {
       fields,
     });
     if (session === undefined)
-      throw new Error(`the hub refused the password link of ${user} with status ${status}`);
+      throw new Error(`the hub rejected the password link of ${user} with status ${status}`);
     return new HubUser(this, hub, user, session);
   }
 }

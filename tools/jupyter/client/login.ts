@@ -16,7 +16,7 @@ export interface Session {
   readonly cookie: string;
 }
 
-/** A refused form has the page's status and no session. */
+/** A rejected form returns the page's status and no session. */
 export interface FormResult {
   readonly status: number;
   readonly session?: Session;
@@ -52,7 +52,7 @@ export async function submitForm({ hub, path, fields, user }: FormRequest): Prom
   await send("/hub/home");
   const created = await send(`/hub/api/users/${user}/tokens`, "{}");
   if (created.status >= 300)
-    throw new Error(`the hub refused an API token: ${created.status} ${created.text}`);
+    throw new Error(`the hub rejected the request for an API token: ${created.status} ${created.text}`);
   const { token } = JSON.parse(created.text) as { readonly token: string };
   return { status, session: { token, cookie: cookieHeader() } };
 }

@@ -5,7 +5,7 @@ export interface MdnsRequest {
   readonly name: string;
 }
 
-/** The hosts that answer a multicast query for the IPv4 address of `name`, and whose answer names their own address. */
+/** Sends a multicast query for the IPv4 address of `name`, and returns the hosts that respond with their own address. */
 export async function askMdns({ name }: MdnsRequest): Promise<readonly string[]> {
   const labels = name.split(".").map((label) => Buffer.from([label.length, ...Buffer.from(label)]));
   const header = Buffer.from([0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0]);

@@ -7,7 +7,7 @@ export interface StartRequest {
   readonly profile: string;
 }
 
-/** `message` is the last thing that the hub told the user. */
+/** `message` is the hub's last message to the user. */
 export interface StartResult {
   readonly isReady: boolean;
   readonly message: string;
