@@ -9,4 +9,5 @@ export * from "./logger.ts";
 export * from "./plural.ts";
 export * from "./query-cache.ts";
 export * from "./rng.ts";
+export { Timeouts } from "./timeouts.ts";
 export * from "./deprecated.ts";
