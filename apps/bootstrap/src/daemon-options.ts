@@ -4,7 +4,7 @@ import type { NodeKeys } from "@cluster-os/identity/drivers";
 import type { Distribution } from "@cluster-os/kubernetes";
 import type { Ping } from "@cluster-os/mesh";
 import type { LinkDriver } from "@cluster-os/mesh/drivers";
-import type { Clock, Logger, Rng } from "@cluster-os/std";
+import type { Clock, Logger, Rng, Timeouts } from "@cluster-os/std";
 import type { ClusterSettings } from "./cluster-settings.ts";
 import type { FirewallEvents } from "./firewall/events.ts";
 import type { FirewallFacts } from "./firewall/desired-firewall.ts";
@@ -52,6 +52,7 @@ export interface DaemonOptions {
   /** Whether to run exporters and write the overview. Daemons that share a host, as in tests, must not. */
   readonly hasMonitoring?: boolean;
   readonly steps: Steps;
+  readonly timeouts: Timeouts;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;

@@ -9,7 +9,7 @@ import { ProtocolRuntime } from "./protocol/runtime.ts";
 
 /** Runs the membership protocol and the modules that configure this node from its state. Dispose of it to stop. */
 export async function startDaemon(options: DaemonOptions): Promise<AsyncDisposable> {
-  const { settings, config, keys, clock, rng, logger } = options;
+  const { settings, keys, clock, rng, logger } = options;
   await using resources = new AsyncDisposableStack();
   const runtime = resources.use(await ProtocolRuntime.open(options));
   const loops: Loop[] = [];
@@ -23,7 +23,6 @@ export async function startDaemon(options: DaemonOptions): Promise<AsyncDisposab
     ...runtime.access,
     self: keys.identity.nodeId,
     peers: new PeerApiClient({ identity: keys.identity, sealing: keys.sealing, rng }),
-    timeoutScale: config.patience ?? 1,
     stopLoops,
   });
   const answers = routesOf(modules);

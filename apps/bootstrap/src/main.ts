@@ -18,7 +18,7 @@ import { NoDistributionError } from "@cluster-os/kubernetes";
 import { linuxHost, openDistribution, scaleHostTimeouts, observedHost } from "@cluster-os/kubernetes/drivers";
 import { IpLink, nudge, ping, readInsideInterfaces, UserspaceWireGuard } from "@cluster-os/mesh/drivers";
 import { kernelHasWireGuard, KernelWireGuard } from "@cluster-os/node-wireguard";
-import { CHANGE_FIELD, describeError, NewerFormatError, type Logger } from "@cluster-os/std";
+import { CHANGE_FIELD, describeError, NewerFormatError, Timeouts, type Logger } from "@cluster-os/std";
 import {
   checkStateDirectory,
   createLogger,
@@ -51,6 +51,8 @@ async function main(): Promise<void> {
   const steps = new Steps(clock);
   await checkStateDirectory("/var/lib/cluster-os");
   const config = await readConfig();
+  const timeouts = new Timeouts(config.patience ?? 1);
+  systemUnits.timeouts = timeouts;
   const logger = createLogger({ level: config.logLevel ?? "info" });
   const keys = await loadOrCreateKeys(settings.identityDirectory, systemRng);
   const name = nodeName(keys.identity.nodeId);
@@ -70,7 +72,7 @@ async function main(): Promise<void> {
     logger,
   });
   const link = new IpLink();
-  const readSshFacts = cachedSshFacts(clock);
+  const readSshFacts = cachedSshFacts(clock, { timeouts });
   const daemon = await startDaemon({
     settings,
     config,
@@ -83,18 +85,19 @@ async function main(): Promise<void> {
       kernel: new KernelWireGuard(),
       userspace: new UserspaceWireGuard({
         publicKeyOf: (privateKey) => agreementKeyFromPrivate(privateKey).publicKey,
+        timeouts,
       }),
       link,
       kernelHasWireGuard,
-      daemon: wireGuardUnit,
+      daemon: wireGuardUnit(timeouts),
       logger: logger.child({ part: "mesh" }),
     }),
     link,
     nudge,
     ping,
-    chrony: new HostChrony(),
+    chrony: new HostChrony(timeouts),
     firewall: {
-      driver: new Nftables(),
+      driver: new Nftables({ timeouts }),
       readFacts: async () => ({ ssh: await readSshFacts(), insideInterfaces: readInsideInterfaces() }),
       events: firewallEvents(),
       readFrontDoorPorts,
@@ -107,7 +110,7 @@ async function main(): Promise<void> {
       setImmediate(() => (hasLeft ? stopDeparted(daemon, names, logger) : stop(daemon, 1))),
     onDissolution: () => setImmediate(() => stop(daemon, 0)),
     distribution: await openDistribution(config.kubernetes, {
-      host: observedHost(scaleHostTimeouts(linuxHost, config.patience ?? 1), (change) =>
+      host: observedHost(scaleHostTimeouts(linuxHost, timeouts.scale), (change) =>
         logger.info("changing Kubernetes on this node", { [CHANGE_FIELD]: "kubernetes", change }),
       ),
       units: systemUnits,
@@ -126,6 +129,7 @@ async function main(): Promise<void> {
       },
     },
     steps,
+    timeouts,
     clock,
     rng: systemRng,
     logger,

@@ -2,6 +2,7 @@ import type { NodeProtocol, NodeProtocolInput } from "@cluster-os/formation";
 import type { NodeId } from "@cluster-os/identity";
 import type { Trigger } from "@cluster-os/reconcile";
 import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
+import type { Timeouts } from "@cluster-os/std";
 import type { DaemonOptions } from "./daemon-options.ts";
 import type { LocalApiHandlers } from "./local-api/server.ts";
 import type { PeerApiClient } from "./peer-api/client.ts";
@@ -45,7 +46,6 @@ export interface ProtocolAccess {
 export interface ModuleContext extends DaemonOptions, ProtocolAccess {
   readonly self: NodeId;
   readonly peers: PeerApiClient;
-  readonly timeoutScale: number;
   /** Stops all loops permanently, and resolves when their passes have finished. Never await it inside a loop. */
   readonly stopLoops: () => Promise<void>;
 }
@@ -59,7 +59,7 @@ export function mergeHandlers<T extends object>(tables: readonly (T | undefined)
   return Object.fromEntries(entries) as T;
 }
 
-/** Multiplies a period by `timeoutScale`, but not beyond the period at which every loop resynchronizes. */
-export function scaledPeriod(ms: number, timeoutScale: number): number {
-  return Math.min(ms * timeoutScale, RESYNC_MS);
+/** Scales a period, but not beyond the period at which every loop resynchronizes. */
+export function scaledPeriod(ms: number, timeouts: Timeouts): number {
+  return Math.min(timeouts.ms(ms), RESYNC_MS);
 }

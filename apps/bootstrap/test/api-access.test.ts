@@ -8,6 +8,7 @@ import {
 } from "@cluster-os/api";
 import { expect } from "chai";
 import { execa } from "execa";
+import { Timeouts } from "@cluster-os/std";
 import { ApiAccessController } from "../src/api-access/controller.ts";
 
 const [PORT, ADDRESS] = ["cluster-os-api.service", "cluster-os-api-address.service"];
@@ -28,7 +29,7 @@ describe("the API on the LAN", () => {
       {
         clusterSettings: { onRead: (listener) => void (onRead = listener) },
         clock: { now: () => now },
-        patience: 1,
+        timeouts: Timeouts.DEFAULT,
       },
       { directory, startUnit: record("start"), stopUnit: record("stop") },
     );

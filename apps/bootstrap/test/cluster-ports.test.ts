@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { encodeCbor, type NodeId } from "@cluster-os/identity";
-import { seededRng, silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { ClusterPorts } from "../src/firewall/cluster-ports.ts";
 import { PortSync } from "../src/firewall/port-sync.ts";
@@ -41,7 +41,7 @@ class Cluster {
       ports,
       servers: () => [a, old, b].filter((server) => server !== id),
       send: (to, message) => this.#nodes.get(to)?.sync.receive(id, message),
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
       clock: { now: () => this.now },
       rng: seededRng(1),
       logger: silentLogger,

@@ -6,7 +6,7 @@ import { DEFAULT_AUTOPILOT_POLICY, type AutopilotPlan } from "@cluster-os/electi
 import { generateIdentity } from "@cluster-os/identity";
 import { KubeClient } from "@cluster-os/kube";
 import { FakeApiServer, NO_FAULTS } from "@cluster-os/kube/testing";
-import { seededRng, silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { ClusterSettings } from "../src/cluster-settings.ts";
 import { JoinRequests } from "../src/server/admission/join-requests.ts";
@@ -110,13 +110,15 @@ describe("the cluster-wide settings", () => {
       ...CLUSTER_CONFIGURATION_DEFAULTS,
       servers: { ...servers, thresholds: { three: 4, five: 9 } },
     };
-    expect(autopilotPolicy(spec, 2)).to.deep.include({
+    expect(autopilotPolicy(spec, new Timeouts(2))).to.deep.include({
       maxVoters: 3,
       graceMs: 90_000,
       thresholds: { three: 4, five: 9 },
       stabilisationMs: 2 * DEFAULT_AUTOPILOT_POLICY.stabilisationMs,
     });
-    expect(autopilotPolicy(CLUSTER_CONFIGURATION_DEFAULTS, 1)).to.deep.equal(DEFAULT_AUTOPILOT_POLICY);
+    expect(autopilotPolicy(CLUSTER_CONFIGURATION_DEFAULTS, Timeouts.DEFAULT)).to.deep.equal(
+      DEFAULT_AUTOPILOT_POLICY,
+    );
   });
 
   describe("in the ClusterConfiguration object", () => {

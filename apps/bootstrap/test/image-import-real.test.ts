@@ -4,6 +4,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { digestHex, type ImportedImage } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
+import { Timeouts } from "@cluster-os/std";
 import { waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
 import { testImage, type Files } from "@cluster-os/tools/image-archive";
 import { expect } from "chai";
@@ -26,7 +27,7 @@ describe("imported images with a real containerd", function () {
   const ctr = async (...args: string[]) =>
     (await execa(runtime.ctr[0], [...runtime.ctr.slice(1), "--namespace=k8s.io", ...args])).stdout;
   const apply = (...images: ImportedImage[]) =>
-    importImages(images, { containerd: new Containerd(runtime), blobs }, signal);
+    importImages(images, { containerd: new Containerd(runtime, Timeouts.DEFAULT), blobs }, signal);
   const unpacked = (name: string) => globSync(`${runtime.root}/*overlayfs/snapshots/*/fs/${name}`);
 
   function blobsOf(node: string, holder?: Blobs): Blobs {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { rootCertificates } from "node:tls";
 import { ClusterConfigurationSpecSchema as Spec, imageSpaceProblem } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
+import { Timeouts } from "@cluster-os/std";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { applyProxy, applyRegistries } from "../src/images/registry-files.ts";
@@ -106,7 +107,7 @@ describe("registry and proxy settings", () => {
         servers: () => others.map((_, index) => ({ nodeId: "" as NodeId, name: String(index), address: "" })),
         ask: async ({ name }) => others[Number(name)]?.answer() ?? expect.fail("no such server"),
         clock: { now: () => now },
-        patience: 1,
+        timeouts: Timeouts.DEFAULT,
       });
     const [stale, fresh] = [create(), create()];
     const worker = create(stale, fresh);

@@ -1,5 +1,5 @@
 import type { NodeId } from "@cluster-os/identity";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import type { TimeAction, TimeObserved } from "@cluster-os/time";
 import { expect } from "chai";
 import { ClockWatch, type OtherServer } from "../src/time/clock-watch.ts";
@@ -22,6 +22,7 @@ function watchOver(offsets: (number | "unresponsive")[]) {
       return typeof offset === "number" ? Promise.resolve(offset) : Promise.reject(new Error("unresponsive"));
     },
     now: () => time.now,
+    timeouts: Timeouts.DEFAULT,
   });
   return { watch, time, offsets };
 }

@@ -2,6 +2,7 @@ import { runProgram, type LineTriggers } from "@cluster-os/host";
 import type { KubernetesStatus } from "@cluster-os/kubernetes";
 import type { LinkState } from "@cluster-os/mesh";
 import { Notifier } from "@cluster-os/reconcile";
+import { Timeouts } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { StatusProbe } from "../src/control-plane/status-probe.ts";
@@ -109,12 +110,12 @@ describe("the Kubernetes loop", () => {
       certificatesMs: 60_000,
       servers: 1,
       repairMs: 50_000,
-      timeoutScale: 1,
+      timeouts: Timeouts.DEFAULT,
     };
     const period = (change: Partial<PaceInput>) => kubernetesPeriodMs({ ...idle, status: SERVER, ...change });
     expect(period({})).to.equal(25_000);
     expect(period({ status: { ...SERVER, kind: "worker", etcdMembers: [] } })).to.equal(50_000);
-    expect(period({ timeoutScale: 10 })).to.equal(50_000);
+    expect(period({ timeouts: new Timeouts(10) })).to.equal(50_000);
     expect(period({ repairMs: 8000 })).to.equal(8000);
     expect(period({ certificatesMs: 5000 })).to.equal(6000);
     expect(period({ isBusy: true })).to.equal(1000);

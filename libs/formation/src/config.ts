@@ -1,3 +1,5 @@
+import { Timeouts } from "@cluster-os/std";
+
 /** All fields except the first are milliseconds. The defaults suit nodes on one LAN, and tests shorten them. */
 export interface FormationConfig {
   /** The maximum number of servers in the genesis record. */
@@ -90,6 +92,7 @@ export const DEFAULT_FORMATION_CONFIG: FormationConfig = {
  */
 export function scaledFormationConfig(timeoutScale: number): Partial<FormationConfig> {
   if (timeoutScale === 1) return {};
+  const timeouts = new Timeouts(timeoutScale);
   const longer = [
     ...(["candidateFreshMs", "quorumPatienceMs", "ballotResendMs", "ballotTimeoutMs"] as const),
     ...(["ballotBackoffMs", "applicationMs", "initialiserGraceMs", "standingFreshMs"] as const),
@@ -97,8 +100,8 @@ export function scaledFormationConfig(timeoutScale: number): Partial<FormationCo
   ];
   const { applicationMs, applicationMaxMs } = DEFAULT_FORMATION_CONFIG;
   return {
-    ...Object.fromEntries(longer.map((name) => [name, DEFAULT_FORMATION_CONFIG[name] * timeoutScale])),
+    ...Object.fromEntries(longer.map((name) => [name, timeouts.ms(DEFAULT_FORMATION_CONFIG[name])])),
     // Not scaled in full: at ten times 15 s, a lost response would cost minutes.
-    applicationMaxMs: Math.max(applicationMaxMs, 2 * applicationMs * timeoutScale),
+    applicationMaxMs: Math.max(applicationMaxMs, timeouts.ms(2 * applicationMs)),
   };
 }

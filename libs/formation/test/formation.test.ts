@@ -529,8 +529,8 @@ describe("bootstrap epochs", () => {
 describe("timeout scale", () => {
   it("extends response timeouts, and changes nothing at 1", () => {
     expect(scaledFormationConfig(1)).to.deep.equal({});
-    const patient = { ...DEFAULT_FORMATION_CONFIG, ...scaledFormationConfig(10) };
-    const { ballotTimeoutMs, beaconMs, applicationMs, applicationMaxMs } = patient;
+    const scaled = { ...DEFAULT_FORMATION_CONFIG, ...scaledFormationConfig(10) };
+    const { ballotTimeoutMs, beaconMs, applicationMs, applicationMaxMs } = scaled;
     expect(ballotTimeoutMs).to.equal(10 * DEFAULT_FORMATION_CONFIG.ballotTimeoutMs);
     expect(beaconMs).to.equal(DEFAULT_FORMATION_CONFIG.beaconMs);
     expect(applicationMaxMs).to.equal(2 * applicationMs);

@@ -1,7 +1,7 @@
 import { readlinkSync } from "node:fs";
 import { join } from "node:path";
 import { anyOf, Notifier, type Trigger } from "@cluster-os/reconcile";
-import type { Clock, Instant } from "@cluster-os/std";
+import { Timeouts, type Clock, type Instant } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import { directoryChanged } from "./files.ts";
 import { runProgram } from "./programs.ts";
@@ -45,6 +45,8 @@ interface Observation {
  * or failed. A settled state is cached while that link is unchanged, so an idle daemon starts no systemctl. Use full unit names.
  */
 export class Units {
+  /** Scales the timeout and the period of queries. A daemon sets it once it has read its configuration. */
+  timeouts = Timeouts.DEFAULT;
   readonly #systemctl: NonNullable<UnitsOptions["systemctl"]>;
   readonly #invocations: string;
   readonly #clock: Pick<Clock, "now">;
@@ -172,7 +174,7 @@ export class Units {
     names: readonly string[],
     signal: AbortSignal | undefined,
   ): Promise<readonly Readonly<Record<string, string>>[]> {
-    const limited = AbortSignal.any([AbortSignal.timeout(QUERY_TIMEOUT_MS), ...(signal ? [signal] : [])]);
+    const limited = this.timeouts.signal(QUERY_TIMEOUT_MS, signal);
     const output = await this.#systemctl(
       ["show", `--property=${["Id", ...names].join()}`, ...units],
       limited,
@@ -188,7 +190,11 @@ export class Units {
       this.#transitions.delete(unit);
       return;
     }
-    const afterMs = Math.min(RECHECK_MS.longest, RECHECK_MS.first + (now - transition.since) / 4);
+    const { timeouts } = this;
+    const afterMs = Math.min(
+      timeouts.ms(RECHECK_MS.longest),
+      timeouts.ms(RECHECK_MS.first) + (now - transition.since) / 4,
+    );
     transition.timer ??= setTimeout(() => {
       transition.timer = undefined;
       this.#notifier(unit).notify();

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
-import { waitFor } from "@cluster-os/std/drivers";
+import { Timeouts } from "@cluster-os/std";
+import { delay, waitFor } from "@cluster-os/std/drivers";
 import { Units } from "../src/index.ts";
 
 describe("Units", () => {
@@ -51,6 +52,13 @@ describe("Units", () => {
     await units.state("a.timer");
     set("a.timer", "inactive");
     expect(await units.state("a.timer")).to.equal("inactive");
+  });
+
+  it("scales the timeout of a query", async () => {
+    const systemctl = (_: unknown, signal?: AbortSignal) => delay(5000, signal).then(() => "");
+    const stuck = new Units({ invocations, systemctl });
+    stuck.timeouts = new Timeouts(0.001);
+    expect(await stuck.state("a.service").catch(String)).to.include("TimeoutError");
   });
 
   it("starts and stops only what needs it", async () => {

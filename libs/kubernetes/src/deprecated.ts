@@ -6,4 +6,6 @@ export {
 export {
   /** @deprecated Use `scalePodTimeouts`. */
   scalePodTimeouts as patientPods,
+  /** @deprecated Use `TIMEOUT_SCALE_VARIABLE`. */
+  TIMEOUT_SCALE_VARIABLE as PATIENCE_VARIABLE,
 } from "./render/scale-pod-timeouts.ts";

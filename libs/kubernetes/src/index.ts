@@ -28,7 +28,7 @@ export { NoDistributionError, type DistributionName } from "./plan/choice.ts";
 export { upstreamNameservers } from "./plan/nameservers.ts";
 export { withNodeDns, type NodeDns } from "./render/corefile.ts";
 export { withApiName } from "./render/hosts.ts";
-export { scalePodTimeouts, PATIENCE_VARIABLE } from "./render/scale-pod-timeouts.ts";
+export { scalePodTimeouts, TIMEOUT_SCALE_VARIABLE } from "./render/scale-pod-timeouts.ts";
 export { K3S_UNITS } from "./k3s-settings.ts";
 export { API_URL, LABELS_OF_SERVERS, PATHS, UNITS } from "./settings.ts";
 export * from "./deprecated.ts";

@@ -1,5 +1,7 @@
 /** Names, versions and paths that the renderers and the driver share. */
 
+import type { Timeouts } from "@cluster-os/std";
+
 /** This registry name does not resolve. Images come with the package, and a pull of a missing one fails at once. */
 export const IMAGE_REPOSITORY = "registry.local";
 export const PAUSE_IMAGE = `${IMAGE_REPOSITORY}/pause:3.10.1`;
@@ -100,8 +102,8 @@ const ETCD_SPACE = {
   "auto-compaction-retention": "30m",
 } as const;
 
-/** Returns etcd's options for a timeout scale. They are the same on all members. */
-export function etcdOptions(patience: number): Readonly<Record<string, string>> {
-  const times = Object.entries(ETCD_TIMING_MS).map(([name, ms]) => [name, String(Math.round(ms * patience))]);
+/** Returns etcd's options. They are the same on all members. */
+export function etcdOptions(timeouts: Timeouts): Readonly<Record<string, string>> {
+  const times = Object.entries(ETCD_TIMING_MS).map(([name, ms]) => [name, String(timeouts.ms(ms))]);
   return { ...(Object.fromEntries(times) as Record<string, string>), ...ETCD_SPACE };
 }

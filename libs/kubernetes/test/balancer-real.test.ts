@@ -4,6 +4,7 @@ import { chmod, mkdtemp, readFile, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls, type TLSSocket } from "node:tls";
+import { timeoutsOf } from "../src/drivers/host/timeouts.ts";
 import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
@@ -71,7 +72,7 @@ describe("a real haproxy in front of API servers", function () {
   });
 
   async function startServer(index: number): Promise<void> {
-    const lateMs = (CHECKS_MS.several.answer + 500) * host.patience;
+    const lateMs = timeoutsOf(host).ms(CHECKS_MS.several.answer + 500);
     const server = startProcess(
       addressOf(index),
       join(root, "key.pem"),
@@ -195,7 +196,7 @@ describe("a real haproxy in front of API servers", function () {
         everyMs: 20,
       });
       const seconds = ((performance.now() - startedAt) / 1000).toFixed(2);
-      console.log(`        out after ${seconds} s, at timeout scale ${host.patience.toFixed(1)}`);
+      console.log(`        out after ${seconds} s, at timeout scale ${timeoutsOf(host).scale.toFixed(1)}`);
       await waitFor(() => sockets.get(3)?.closed, { what: "its connections to close", timeoutMs: 60_000 });
       const later = await Promise.all(Array.from({ length: 6 }, open));
       expect(later.map(({ server }) => server)).to.not.include(3);
@@ -207,7 +208,7 @@ describe("a real haproxy in front of API servers", function () {
   }
 
   const respondAfter = (index: number, ms: number) =>
-    servers.get(index)?.stdin.write(`${ms * host.patience}\n`);
+    servers.get(index)?.stdin.write(`${timeoutsOf(host).ms(ms)}\n`);
   const untilWeight = (index: number, weight: number) =>
     waitFor(async () => (await statsOf(index)).weight === weight, {
       what: `weight ${weight} of server ${index}`,
@@ -312,7 +313,7 @@ describe("a real haproxy in front of API servers", function () {
     const seconds = (performance.now() - downAt) / 1000;
     console.log(`        closed ${seconds.toFixed(1)} s after that`);
     // If HAProxy's scripts cannot see added servers, the kernel closes the connection a few seconds later.
-    expect(seconds).to.be.below((tree === undefined ? 12 : 1) * host.patience);
+    expect(seconds).to.be.below(timeoutsOf(host).ms(tree === undefined ? 12_000 : 1000) / 1000);
   });
 
   it("sends no connections to a new server that does not respond yet", async () => {

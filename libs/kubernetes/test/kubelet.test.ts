@@ -1,12 +1,13 @@
 import { expect } from "chai";
+import { Timeouts } from "@cluster-os/std";
 import { kubeletSettings } from "../src/render/kubelet.ts";
 
 describe("the kubelet's settings", () => {
   it("give containers more time to start on a slow node", () => {
-    expect(kubeletSettings(10)).to.include({ runtimeRequestTimeout: "20m0s" });
+    expect(kubeletSettings(new Timeouts(10))).to.include({ runtimeRequestTimeout: "20m0s" });
   });
 
   it("keep the kubelet's default for that on other nodes", () => {
-    expect(kubeletSettings(1)).not.to.have.property("runtimeRequestTimeout");
+    expect(kubeletSettings(Timeouts.DEFAULT)).not.to.have.property("runtimeRequestTimeout");
   });
 });

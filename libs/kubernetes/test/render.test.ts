@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect } from "chai";
 import fc from "fast-check";
 import { parse, parseAllDocuments } from "yaml";
+import { Timeouts } from "@cluster-os/std";
 import { renderCniConfig } from "../src/render/cni.ts";
 import { renderContainerdConfig } from "../src/render/containerd.ts";
 import { migratedConfiguration } from "../src/render/migrate-configuration.ts";
@@ -47,7 +48,7 @@ describe("files of a node", () => {
     },
     {
       name: "init-with-a-life.yaml",
-      render: () => renderInitConfiguration(VERSION, placement(1), token, 1, 90 * 86_400_000),
+      render: () => renderInitConfiguration(VERSION, placement(1), token, Timeouts.DEFAULT, 90 * 86_400_000),
     },
     {
       name: "renewal.yaml",
@@ -95,8 +96,18 @@ describe("files of a node", () => {
       expectGolden(`patches-${name}.txt`, patchesText(renderPatches(placement(2), facts)));
     });
   }
+  it("trade the API server's CPU time for memory only below a timeout scale of 5", () => {
+    const patch = (scale: number) =>
+      renderPatches(placement(2), realHostFacts, new Timeouts(scale))[API_SERVER_PATCH];
+    expect(patch(4)).to.include("GOGC");
+    expect(patch(5)).not.to.include("GOGC");
+  });
+
   it("patches of a slow host", () => {
-    expectGolden("patches-slow.txt", patchesText(renderPatches(placement(2), realHostFacts, 10)));
+    expectGolden(
+      "patches-slow.txt",
+      patchesText(renderPatches(placement(2), realHostFacts, new Timeouts(10))),
+    );
   });
 });
 
@@ -113,14 +124,16 @@ describe("the migration of the cluster-wide configuration in an upgrade", () => 
   }
 
   it("does not change a configuration from this version", () => {
-    const [, configuration] = parseAllDocuments(renderInitConfiguration(VERSION, placement(1), token, 3));
-    expect(migratedConfiguration(String(configuration), VERSION, 3)).to.equal(undefined);
+    const [, configuration] = parseAllDocuments(
+      renderInitConfiguration(VERSION, placement(1), token, new Timeouts(3)),
+    );
+    expect(migratedConfiguration(String(configuration), VERSION, new Timeouts(3))).to.equal(undefined);
   });
 
   it("adds missing API server arguments, and keeps an administrator's values", () => {
     const own = { name: toleration, value: "7" };
     const before = yamlDocuments({ clusterName: "old", apiServer: { extraArgs: [own], certSANs: ["a"] } });
-    const after = parse(migratedConfiguration(before, VERSION, 1) ?? "") as Common;
+    const after = parse(migratedConfiguration(before, VERSION, Timeouts.DEFAULT) ?? "") as Common;
     expect(after).to.deep.equal({
       clusterName: "old",
       apiServer: {
@@ -147,7 +160,7 @@ describe("the cluster-wide configuration", () => {
   });
 
   it("scales kubeadm's timeouts, etcd's election timeout and the controllers' leases", () => {
-    const text = renderInitConfiguration(VERSION, placement(1), token, 6);
+    const text = renderInitConfiguration(VERSION, placement(1), token, new Timeouts(6));
     for (const part of [
       "controlPlaneComponentHealthCheck: 12m0s",
       "discovery: 3m0s",
@@ -158,7 +171,13 @@ describe("the cluster-wide configuration", () => {
 
   it("scales the kubelet's housekeeping interval", () => {
     expect(renderInitConfiguration(VERSION, placement(1), token)).to.not.include("housekeeping");
-    const join = renderJoinConfiguration(placement(4), token, "/run/discovery.conf", undefined, 6);
+    const join = renderJoinConfiguration(
+      placement(4),
+      token,
+      "/run/discovery.conf",
+      undefined,
+      new Timeouts(6),
+    );
     expect(join).to.include("- name: housekeeping-interval\n      value: 1m0s\n");
   });
   it("never trades etcd's durability for speed", () => {
@@ -172,7 +191,7 @@ describe("the cluster-wide configuration", () => {
 
 describe("the balancer", () => {
   it("scales its timeouts and check intervals", () => {
-    const text = renderBalancer(placement(2, [1]), 10);
+    const text = renderBalancer(placement(2, [1]), new Timeouts(10));
     expect(text).to.include("timeout connect 10000ms");
     expect(text).to.include("timeout check 30000ms");
     expect(text).to.include("inter 10000ms fastinter 5000ms downinter 5000ms");
@@ -258,7 +277,7 @@ describe("addresses and keys", () => {
 
 describe("memory requests of static pods", () => {
   const patch = (requestsMemory: boolean) =>
-    renderPatches(placement(2), realHostFacts, 1, requestsMemory)[API_SERVER_PATCH];
+    renderPatches(placement(2), realHostFacts, Timeouts.DEFAULT, requestsMemory)[API_SERVER_PATCH];
   const fixed = JSON.stringify({ systemReserved: { memory: "6144Mi" } });
   const automatic = JSON.stringify({
     systemReserved: { memory: "3136Mi" },

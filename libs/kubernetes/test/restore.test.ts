@@ -149,6 +149,13 @@ describe("a restore with the kubeadm driver", () => {
     );
   });
 
+  it("leaves it to the host to scale the timeouts of commands", async () => {
+    const { host, distribution } = await server();
+    Object.assign(host, { patience: 10 });
+    await distribution.restore({ id: "1", source: { kind: "own" } }, signal);
+    expect(Math.max(...host.commands.map(({ timeoutMs }) => timeoutMs))).to.equal(300_000);
+  });
+
   it("runs once per ID", async () => {
     const { host, distribution } = await server();
     for (const id of ["1", "1", "2"]) await distribution.restore({ id, source: { kind: "own" } }, signal);

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "chai";
-import { scalePodTimeouts, PATIENCE_VARIABLE } from "../src/index.ts";
+import { scalePodTimeouts, TIMEOUT_SCALE_VARIABLE } from "../src/index.ts";
 import { renderClusterDns } from "../src/render/coredns.ts";
 import { chooseAddressPlan } from "@cluster-os/mesh";
 
@@ -20,7 +20,7 @@ const deployment = {
             name: "operator",
             env: [
               { name: "POD_NAME", valueFrom: {} },
-              { name: PATIENCE_VARIABLE, value: "1" },
+              { name: TIMEOUT_SCALE_VARIABLE, value: "1" },
             ],
             startupProbe: { httpGet: { path: "/healthz" }, periodSeconds: 1, failureThreshold: 60 },
             livenessProbe: { httpGet: { path: "/healthz" }, timeoutSeconds: 5 },
@@ -47,7 +47,7 @@ describe("scalePodTimeouts", () => {
         name: "operator",
         env: [
           { name: "POD_NAME", valueFrom: {} },
-          { name: PATIENCE_VARIABLE, value: "2.5" },
+          { name: TIMEOUT_SCALE_VARIABLE, value: "2.5" },
         ],
         startupProbe: {
           httpGet: { path: "/healthz" },
@@ -68,7 +68,7 @@ describe("scalePodTimeouts", () => {
 
   it("uses the variable that the chart declares", async () => {
     const chart = join(import.meta.dirname, "../../../infra/charts/cluster-os/templates/deployment.yaml");
-    expect(await readFile(chart, "utf8")).to.include(`- name: ${PATIENCE_VARIABLE}\n`);
+    expect(await readFile(chart, "utf8")).to.include(`- name: ${TIMEOUT_SCALE_VARIABLE}\n`);
   });
 
   it("applies to the cluster DNS", () => {

@@ -9,7 +9,7 @@ import { NotLeadingError, openDirectoryStore, openReplica, type Replica } from "
 import { save, submit } from "./support/slurm-writer.ts";
 
 const SET = ["a", "b", "c"];
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** Three replicas with real directories, in one process. */
 class Nodes implements AsyncDisposable {
@@ -52,7 +52,7 @@ class Nodes implements AsyncDisposable {
   }
 
   lead(id: string, epoch: number, mayFound = false) {
-    return this.of(id).lead({ epoch, replicas: SET, mayFound }, AbortSignal.timeout(PATIENCE_MS));
+    return this.of(id).lead({ epoch, replicas: SET, mayFound }, AbortSignal.timeout(TIMEOUT_MS));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -62,8 +62,8 @@ class Nodes implements AsyncDisposable {
 }
 
 describe("a replica", function () {
-  this.timeout(2 * PATIENCE_MS);
-  const signal = (): AbortSignal => AbortSignal.timeout(PATIENCE_MS);
+  this.timeout(2 * TIMEOUT_MS);
+  const signal = (): AbortSignal => AbortSignal.timeout(TIMEOUT_MS);
 
   it("hands over flushed data and deposes the old leader", async () => {
     await using nodes = await Nodes.open();
@@ -92,7 +92,7 @@ describe("a replica", function () {
     const before = nodes.of("b").report().position?.sequence ?? 0;
     save(nodes.state("a"), "job_state", "changed");
     const isReplicated = () => (nodes.of("b").report().position?.sequence ?? 0) > before;
-    await waitFor(isReplicated, { what: "the change on a follower", timeoutMs: PATIENCE_MS });
+    await waitFor(isReplicated, { what: "the change on a follower", timeoutMs: TIMEOUT_MS });
   });
 
   it("retains the local directory when it resumes its epoch", async () => {
@@ -124,7 +124,7 @@ describe("a replica", function () {
       nodes.network.away.add("a");
       const before = sequenceOfA();
       save(nodes.state("a"), "assoc_mgr_state", "written at shutdown");
-      await waitFor(() => sequenceOfA() > before, { what: "a's own snapshot", timeoutMs: PATIENCE_MS });
+      await waitFor(() => sequenceOfA() > before, { what: "a's own snapshot", timeoutMs: TIMEOUT_MS });
       if (restarts) {
         await nodes.of("a")[Symbol.asyncDispose]();
         await nodes.start("a");
@@ -156,7 +156,7 @@ describe("a replica", function () {
     const logged = () => lines.filter((line) => line.includes("replication"));
 
     await rm(join(nodes.state("a"), "job_state"));
-    await waitFor(() => logged().length > 0, { what: "the warning", timeoutMs: PATIENCE_MS });
+    await waitFor(() => logged().length > 0, { what: "the warning", timeoutMs: TIMEOUT_MS });
     expect(nodes.of("a").status()).to.include({ isStalled: true });
     expect(nodes.of("a").status().trouble).to.include("job_state is missing");
     save(nodes.state("a"), "job_state", "[1]");
@@ -179,7 +179,7 @@ describe("a replica", function () {
     for (const file of files) if (file.isFile()) await truncate(join(file.parentPath, file.name), 2 ** 32);
     await nodes.start("c");
     const hasSnapshot = () => nodes.of("c").report().position !== undefined;
-    await waitFor(hasSnapshot, { what: "a snapshot from the rescan on c", timeoutMs: PATIENCE_MS });
+    await waitFor(hasSnapshot, { what: "a snapshot from the rescan on c", timeoutMs: TIMEOUT_MS });
     await nodes.lead("c", 2);
     expect(await readFile(join(nodes.state("c"), "job_state"), "utf8")).to.equal("[1]");
   });
@@ -189,7 +189,7 @@ describe("a replica", function () {
     await nodes.lead("a", 3, true);
     await waitFor(() => nodes.of("b").report().promised === 3, {
       what: "the promise",
-      timeoutMs: PATIENCE_MS,
+      timeoutMs: TIMEOUT_MS,
     });
     for (const attempt of [nodes.lead("b", 3), nodes.of("b").flush(signal())]) {
       const error: unknown = await attempt.catch((caught: unknown) => caught);

@@ -8,7 +8,7 @@ export function addonsModule(
   context: ModuleContext,
   { firewall, controlPlane }: { readonly firewall: FirewallModule; readonly controlPlane: ControlPlane },
 ): Module {
-  const { view, description, timeoutScale } = context;
+  const { view, description, timeouts } = context;
   const addons = new NodeAddons({
     daemon: context,
     firewall,
@@ -21,7 +21,7 @@ export function addonsModule(
       {
         name: "addons",
         // Polls the host's addresses and ports. An idle pass makes no API request.
-        everyMs: 10_000 * timeoutScale,
+        everyMs: timeouts.ms(10_000),
         triggers: [addons.changed],
         round: (signal) => addons.round(signal),
       },

@@ -77,7 +77,7 @@ export class NodeAddons {
     const kubeconfig = KUBELET_KUBECONFIG[distribution.name === "k3s" ? "k3s" : "kubeadm"];
     if (address === undefined || !existsSync(kubeconfig)) return;
     const name = nodeName(keys.identity.nodeId);
-    const kube = (this.#kube ??= await openKube(kubeconfig, config.patience ?? 1));
+    const kube = (this.#kube ??= await openKube(kubeconfig, daemon.timeouts));
     try {
       signal.throwIfAborted();
       this.#lan.start(kube);

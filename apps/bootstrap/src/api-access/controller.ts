@@ -5,7 +5,7 @@ import type { ApiAccess } from "@cluster-os/api";
 import { systemUnits } from "@cluster-os/host";
 import { Notifier, type Trigger } from "@cluster-os/reconcile";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
-import type { Clock, Instant } from "@cluster-os/std";
+import type { Clock, Instant, Timeouts } from "@cluster-os/std";
 import { readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import { renderApiAccess, type ConfiguredUnit } from "./render.ts";
@@ -22,7 +22,7 @@ const HOST = {
 export interface ApiAccessOptions {
   readonly clusterSettings: Pick<ClusterSettings, "onRead">;
   readonly clock: Pick<Clock, "now">;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
 }
 
 /** Offers the API to the LAN while `spec.apiAccess` is set and this node can read it, which only servers do. */
@@ -61,8 +61,8 @@ export class ApiAccessController {
   }
 
   get #freshMs(): number {
-    const { clock, patience } = this.#options;
-    return this.#readAt + STALE_MS * patience - clock.now();
+    const { clock, timeouts } = this.#options;
+    return this.#readAt + timeouts.ms(STALE_MS) - clock.now();
   }
 
   /** Undefined until the first read, so that a restart of bootstrap closes no connection. */

@@ -33,7 +33,7 @@ export interface ControlPlaneModule extends Module {
 
 /** Runs a server's tasks: node admission, autopilot, the cluster's objects, and credentials for other nodes. */
 export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
-  const { self, protocol, feed, view, viewChanged, description, peers, timeoutScale } = context;
+  const { self, protocol, feed, view, viewChanged, description, peers, timeouts } = context;
   const { distribution, settings, config, clusterSettings, clock, rng, logger } = context;
   const requests = new Notifier();
   const trust = trustOf(protocol, { feed, changed: requests.notify });
@@ -50,16 +50,16 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
     askToRegister: async (to) => {
       const address = view.find(to)?.meshAddress;
       if (address === undefined) return;
-      const signal = AbortSignal.timeout(REGISTER_MS * timeoutScale);
+      const signal = timeouts.signal(REGISTER_MS);
       await peers.ask({ to, address, topic: REGISTER_TOPIC, body: new Uint8Array(), signal });
     },
     trust,
     settings: clusterSettings,
     users: config.users,
     otherClusters: otherClustersOf(protocol, { feed }),
-    patience: timeoutScale,
+    timeouts,
     autopilot: {
-      policy: () => autopilotPolicy(clusterSettings.current, timeoutScale),
+      policy: () => autopilotPolicy(clusterSettings.current, timeouts),
       isZoneAware: () => clusterSettings.current.servers.zones === "Spread",
       etcdMembers: (signal) => namedMembers(probe, view, signal),
       hold: () => view.versionHold(),
@@ -72,7 +72,7 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
     rng,
     logger: logger.child({ part: "control-plane" }),
   });
-  const issuer = { kube: () => controlPlane.kube, rng };
+  const issuer = { kube: () => controlPlane.kube, rng, timeouts };
   const server = {
     distribution,
     slot: () => controlPlane.slot,
@@ -91,7 +91,7 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
         triggers: [requests.trigger, distinct(anyOf(description.changed, viewChanged), isReady)],
         round: async (signal) => {
           await probe.watch(() => controlPlane.round(signal));
-          return isReady() ? LEASE_MS * timeoutScale : RESYNC_MS;
+          return isReady() ? timeouts.ms(LEASE_MS) : RESYNC_MS;
         },
       },
     ],

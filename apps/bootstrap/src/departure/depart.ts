@@ -1,7 +1,7 @@
 import { rename } from "node:fs/promises";
 import type { LeaveResponse } from "@cluster-os/api";
 import { nodeName, type NodeId } from "@cluster-os/identity";
-import type { Logger } from "@cluster-os/std";
+import type { Logger, Timeouts } from "@cluster-os/std";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { PeerApiError } from "../peer-api/protocol.ts";
 
@@ -18,6 +18,7 @@ export interface DepartureOptions {
   readonly stopMesh: (signal: AbortSignal) => Promise<void>;
   /** Called when a started departure finishes. This process must then exit, and is restarted only after a failure. */
   readonly onFinished: (hasLeft: boolean) => void;
+  readonly timeouts: Timeouts;
   readonly logger: Logger;
 }
 
@@ -52,7 +53,7 @@ export async function depart(options: DepartureOptions, signal: AbortSignal): Pr
 
 async function execute(options: DepartureOptions, clusterId: string): Promise<void> {
   const { stopLoops, leaveKubernetes, departurePath, announceDeparture, stopMesh } = options;
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const signal = options.timeouts.signal(TIMEOUT_MS);
   await stopLoops();
   await writeFileAtomic(startedMarkerPath(departurePath), `${JSON.stringify({ clusterId })}\n`, {
     mode: 0o600,

@@ -10,7 +10,6 @@ export interface DeparturesOptions extends Omit<DepartureOptions, "handOver" | "
   readonly observe: HandOverOptions["observe"];
   readonly retire: (how: Retiring | undefined) => void;
   readonly clock: Clock;
-  readonly patience: number;
 }
 
 /** Allows for a promotion, a demotion and the candidate's stabilization period. */
@@ -33,7 +32,7 @@ export class Departure {
 
   async leave({ anyway = false }: LeaveRequest, signal: AbortSignal): Promise<LeaveResponse> {
     if (this.#isInProgress) throw new PeerApiError(409, "this node is already leaving");
-    const { clusterId, observe, retire, clock, patience, logger } = this.#options;
+    const { clusterId, observe, retire, clock, timeouts, logger } = this.#options;
     this.#isInProgress = true;
     const onWait = (reason: string): void => {
       if (reason !== this.#waitsFor) logger.info("waiting to leave the cluster", { for: reason });
@@ -44,7 +43,7 @@ export class Departure {
       retire,
       onWait,
       clock,
-      timeoutMs: HAND_OVER_TIMEOUT_MS * patience,
+      timeoutMs: timeouts.ms(HAND_OVER_TIMEOUT_MS),
       everyMs: 500,
     };
     try {

@@ -63,8 +63,7 @@ function createDeparture(
   context: ModuleContext,
   { mesh, firewall, controlPlane, kubernetes }: Dependencies,
 ): Departure {
-  const { self, protocol, feed, view, description, settings, stopLoops, timeoutScale, clock, logger } =
-    context;
+  const { self, protocol, feed, view, description, settings, stopLoops, timeouts, clock, logger } = context;
   return new Departure({
     self,
     clusterId: () => protocol.status.clusterId,
@@ -86,7 +85,7 @@ function createDeparture(
     },
     onFinished: context.onDeparture,
     clock,
-    patience: timeoutScale,
+    timeouts,
     logger,
   });
 }

@@ -25,7 +25,7 @@ export interface FirewallModule extends Module {
 
 /** Maintains the nftables table, and distributes the cluster's open ports. */
 export async function firewallModule(context: ModuleContext): Promise<FirewallModule> {
-  const { self, view, viewChanged, feed, settings, config, firewall, timeoutScale, clock, rng } = context;
+  const { self, view, viewChanged, feed, settings, config, firewall, timeouts, clock, rng } = context;
   const logger = context.logger.child({ part: "firewall" });
   const changes = new Notifier();
   const storedPorts = (file: string, part: string): ClusterPorts =>
@@ -53,7 +53,7 @@ export async function firewallModule(context: ModuleContext): Promise<FirewallMo
     ports,
     servers,
     send: (to, message) => void feed({ kind: "send-message", to, ...message }),
-    patience: timeoutScale,
+    timeouts,
     clock,
     rng,
     logger,

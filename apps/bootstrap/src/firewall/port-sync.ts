@@ -1,5 +1,12 @@
 import { decodeCbor, encodeCbor, type NodeId } from "@cluster-os/identity";
-import { describeError, type Clock, type Instant, type Logger, type Rng } from "@cluster-os/std";
+import {
+  describeError,
+  type Clock,
+  type Instant,
+  type Logger,
+  type Rng,
+  type Timeouts,
+} from "@cluster-os/std";
 import { OpenPorts, type ClusterPorts } from "./cluster-ports.ts";
 
 const REQUEST_TOPIC = "open-ports/request";
@@ -22,7 +29,7 @@ export interface PortSyncOptions {
   /** The other control-plane nodes that are alive and ready. */
   readonly servers: () => readonly NodeId[];
   readonly send: (to: NodeId, message: MemberMessage) => void;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly clock: Pick<Clock, "now">;
   readonly rng: Rng;
   readonly logger: Logger;
@@ -48,8 +55,8 @@ export class PortSync {
 
   /** This node has just read the ports from the API. */
   readFromApi(openPorts: readonly string[]): void {
-    const { ports, clock, patience } = this.#options;
-    this.#freshUntil = clock.now() + FRESH_MS * patience;
+    const { ports, clock, timeouts } = this.#options;
+    this.#freshUntil = clock.now() + timeouts.ms(FRESH_MS);
     ports.set(openPorts);
   }
 

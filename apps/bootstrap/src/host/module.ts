@@ -16,7 +16,7 @@ const EDIT_MS = 2_000;
 
 /** Maintains the host name and /etc/hosts, and reports the host's networks and disk speed to the protocol. */
 export function hostModule(context: ModuleContext): Module {
-  const { view, viewChanged, description, feed, names, settings, timeoutScale, clock, logger } = context;
+  const { view, viewChanged, description, feed, names, settings, timeouts, clock, logger } = context;
   const subnets = new SubnetWatch({
     read: readSubnets,
     isMember: () => view.addressPlan !== undefined,
@@ -24,7 +24,7 @@ export function hostModule(context: ModuleContext): Module {
   });
   const flushes = new FlushWatch({
     measure: (enoughMs) => timeFlushes(dirname(settings.identityDirectory), enoughMs),
-    patience: timeoutScale,
+    timeouts,
     clock,
   });
   const report = (change: Partial<HostState>): void => {

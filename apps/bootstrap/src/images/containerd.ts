@@ -2,6 +2,7 @@ import { mkdir, readdir, readFile, rm, symlink, writeFile } from "node:fs/promis
 import { basename, join } from "node:path";
 import { digestHex } from "@cluster-os/api";
 import { tryProgram } from "@cluster-os/host";
+import type { Timeouts } from "@cluster-os/std";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import type { LocalImage } from "./blobs.ts";
 import type { Runtime } from "./runtime.ts";
@@ -25,8 +26,10 @@ export class Containerd {
   readonly #runtime: Runtime;
   /** Has a file for each import that is not flushed, with the ID of the boot in which it started. */
   readonly #started: string;
+  readonly #timeouts: Timeouts;
 
-  constructor(runtime: Runtime) {
+  constructor(runtime: Runtime, timeouts: Timeouts) {
+    this.#timeouts = timeouts;
     this.#runtime = runtime;
     this.#started = join(runtime.stateDirectory, "started");
   }
@@ -47,11 +50,15 @@ export class Containerd {
     await writeFileAtomic(marker, await bootId(), { mode: 0o600 });
     // The shell's pipe keeps gigabytes out of this process. An incomplete archive fails the import.
     const script = 'exec "$@" < <(tar --create --dereference --file=- --directory="$0" .)';
-    await run(["bash", "-c", script, layout, ...this.#command(["images", "import", "-"])], signal, IMPORT_MS);
+    await this.#run(
+      ["bash", "-c", script, layout, ...this.#command(["images", "import", "-"])],
+      signal,
+      IMPORT_MS,
+    );
     // containerd does not flush the layers that it unpacks.
-    await run(["sync", "--file-system", this.#runtime.root], signal, IMPORT_MS);
+    await this.#run(["sync", "--file-system", this.#runtime.root], signal, IMPORT_MS);
     await rm(marker);
-    await run(["sync", this.#started], signal);
+    await this.#run(["sync", this.#started], signal);
     for (const name of names)
       await this.#ctr(["images", "label", name, PINNED, `${IMPORTED_LABEL}=${digest}`], signal);
     await rm(layout, { recursive: true });
@@ -97,18 +104,22 @@ export class Containerd {
   }
 
   #ctr(args: readonly string[], signal: AbortSignal): Promise<string> {
-    return run(this.#command(args), signal);
+    return this.#run(this.#command(args), signal);
   }
-}
 
-async function run(
-  [program, ...args]: readonly [string, ...string[]],
-  signal: AbortSignal,
-  timeoutMs = COMMAND_MS,
-): Promise<string> {
-  const { exitCode, stdout, stderr } = await tryProgram(program, args, { signal, timeoutMs });
-  if (exitCode !== 0) throw new Error(stderr.split("\n").at(-1) || `${program} exited with code ${exitCode}`);
-  return stdout;
+  async #run(
+    [program, ...args]: readonly [string, ...string[]],
+    signal: AbortSignal,
+    timeoutMs = COMMAND_MS,
+  ): Promise<string> {
+    const { exitCode, stdout, stderr } = await tryProgram(program, args, {
+      signal,
+      timeoutMs: this.#timeouts.ms(timeoutMs),
+    });
+    if (exitCode !== 0)
+      throw new Error(stderr.split("\n").at(-1) || `${program} exited with code ${exitCode}`);
+    return stdout;
+  }
 }
 
 function bootId(): Promise<string> {

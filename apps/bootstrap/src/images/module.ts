@@ -41,7 +41,7 @@ export class ImagesModule implements Module {
   #last: { images: readonly ImportedImage[]; failures: number; nextAt: Instant } | undefined;
 
   constructor(context: ModuleContext, { upgrade }: { readonly upgrade: UpgradeModule }) {
-    const { view, description, settings, distribution, timeoutScale, clock } = context;
+    const { view, description, settings, distribution, timeouts, clock } = context;
     this.#context = context;
     this.#isSettled = () => description.isReady && !upgrade.node.isPending;
     this.#logger = context.logger.child({ part: "images" });
@@ -50,7 +50,7 @@ export class ImagesModule implements Module {
       servers: () => this.#others().filter(({ nodeId }) => view.isServer(nodeId)),
       ask: (server, signal) => this.#request(server, SETTINGS_TOPIC, new Uint8Array(), SETTINGS_MS, signal),
       clock,
-      patience: timeoutScale,
+      timeouts,
     });
     context.clusterSettings.onRead((spec) => this.#settings.readFromApi(spec));
     this.#blobs = new Blobs({
@@ -71,7 +71,7 @@ export class ImagesModule implements Module {
     this.loops = [
       {
         name: "image-settings",
-        everyMs: POLL_MS * timeoutScale,
+        everyMs: timeouts.ms(POLL_MS),
         triggers: [description.readinessChanged],
         round: async (signal) => {
           if (this.#isSettled()) await this.#settings.refresh(signal);
@@ -117,7 +117,7 @@ export class ImagesModule implements Module {
     if (images.length === 0 && !this.#blobs.isUsed) return undefined;
     const report = await importImages(
       images,
-      { containerd: new Containerd(this.#runtime), blobs: this.#blobs },
+      { containerd: new Containerd(this.#runtime, this.#context.timeouts), blobs: this.#blobs },
       signal,
     );
     if (!isDeepStrictEqual(report, this.#report))
@@ -136,12 +136,12 @@ export class ImagesModule implements Module {
   }
 
   async #publish(report: ImageReport, signal: AbortSignal): Promise<void> {
-    const { self, timeoutScale } = this.#context;
+    const { self, timeouts } = this.#context;
     const annotation = `${IMAGE_REPORT_ANNOTATION}=${JSON.stringify(report)}`;
     const access = [`--kubeconfig=${this.#runtime.kubeletKubeconfig}`, "--cache-dir=/run/cluster-os/kubectl"];
     await runProgram("kubectl", [...access, "annotate", "--overwrite", "node", nodeName(self), annotation], {
       signal,
-      timeoutMs: 60_000 * timeoutScale,
+      timeoutMs: timeouts.ms(60_000),
     });
   }
 
@@ -171,8 +171,8 @@ export class ImagesModule implements Module {
     timeoutMs: number,
     stop: AbortSignal,
   ): Promise<Uint8Array> {
-    const { peers, timeoutScale } = this.#context;
-    const signal = AbortSignal.any([stop, AbortSignal.timeout(timeoutMs * timeoutScale)]);
+    const { peers, timeouts } = this.#context;
+    const signal = timeouts.signal(timeoutMs, stop);
     return peers.ask({ to: nodeId, address, topic, body, signal });
   }
 }

@@ -1,6 +1,6 @@
 import { ClusterConfigurationSpecSchema, type ClusterConfigurationSpec } from "@cluster-os/api";
 import { distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
-import type { Clock, Instant } from "@cluster-os/std";
+import type { Clock, Instant, Timeouts } from "@cluster-os/std";
 import type { z } from "zod";
 import type { Holder } from "../files/fetching.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
@@ -20,7 +20,7 @@ export interface SettingsSyncOptions {
   readonly servers: () => readonly Holder[];
   readonly ask: (server: Holder, signal: AbortSignal) => Promise<Uint8Array>;
   readonly clock: Pick<Clock, "now">;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
 }
 
 /** Distributes the image settings to every node. Only servers can read the ClusterConfiguration, so other nodes poll them. */
@@ -66,6 +66,6 @@ export class SettingsSync {
   }
 
   #isFresh(): boolean {
-    return this.#options.clock.now() - this.#readAt < FRESH_MS * this.#options.patience;
+    return this.#options.clock.now() - this.#readAt < this.#options.timeouts.ms(FRESH_MS);
   }
 }

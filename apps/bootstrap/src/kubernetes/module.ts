@@ -68,7 +68,7 @@ export class KubernetesModule implements Module {
   #repairMs = RESYNC_MS;
 
   constructor(context: ModuleContext, modules: Dependencies) {
-    const { self, view, feed, peers, distribution, timeoutScale: patience, steps, clock, logger } = context;
+    const { self, view, feed, peers, distribution, timeouts, steps, clock, logger } = context;
     const { controlPlane, time } = modules;
     this.#context = context;
     this.#modules = modules;
@@ -76,7 +76,7 @@ export class KubernetesModule implements Module {
       self,
       view,
       peers,
-      patience,
+      timeouts,
       onSlot: () => this.#slot.cancel(),
       storeAuthority: (seed) => feed({ kind: "authority", seed }),
     });
@@ -90,7 +90,7 @@ export class KubernetesModule implements Module {
       distribution,
       isClockRight: (signal: AbortSignal) => time.clocks.agrees(signal),
       step: (name: string) => steps.reach(name),
-      patience,
+      timeouts,
       clock,
     };
     this.#renewal = new Renewal({
@@ -195,7 +195,7 @@ export class KubernetesModule implements Module {
   }
 
   async #round(signal: AbortSignal): Promise<number> {
-    const { distribution, view, timeoutScale, clock } = this.#context;
+    const { distribution, view, timeouts, clock } = this.#context;
     const { mesh, time, upgrade } = this.#modules;
     await distribution.prepare(signal);
     if (mesh.mtu() !== undefined && view.selfAddress !== undefined)
@@ -213,7 +213,7 @@ export class KubernetesModule implements Module {
       status: this.status,
       servers: view.servers.length,
       repairMs: this.#repairMs,
-      timeoutScale,
+      timeouts,
     });
   }
 
@@ -238,19 +238,8 @@ export class KubernetesModule implements Module {
   }
 
   #createController(): KubernetesController {
-    const {
-      self,
-      view,
-      feed,
-      description,
-      distribution,
-      settings,
-      agent,
-      timeoutScale,
-      steps,
-      clock,
-      logger,
-    } = this.#context;
+    const { self, view, feed, description, distribution, settings, agent, timeouts, steps, clock, logger } =
+      this.#context;
     const { mesh, time } = this.#modules;
     return new KubernetesController({
       distribution,
@@ -277,7 +266,7 @@ export class KubernetesModule implements Module {
         }),
       mayStart: (signal, isBootstrapping) => time.clocks.mayStart(signal, isBootstrapping),
       maintain: (status, signal) => this.#maintain(status, signal),
-      afterInit: () => createBaseObjects(distribution, settings.manifestsPath, timeoutScale),
+      afterInit: () => createBaseObjects(distribution, settings.manifestsPath, timeouts),
       agent,
       step: (name) => steps.reach(name),
       logger: logger.child({ part: "kubernetes" }),

@@ -1,5 +1,6 @@
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { JoinCredentials } from "@cluster-os/kubernetes";
+import type { Timeouts } from "@cluster-os/std";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import type { View } from "../view.ts";
 import { requestJoinCredentials, JOIN_DONE_TOPIC } from "./credentials.ts";
@@ -13,7 +14,7 @@ export interface OtherServersOptions {
   readonly view: View;
   readonly peers: PeerApiClient;
   /** The timeout scale. */
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   /** Called when this node may have been granted the etcd change lock. */
   readonly onSlot: () => void;
   /** Stores the authority key's seed, which a node receives when it becomes a server. */
@@ -62,11 +63,11 @@ export class OtherServers {
 
   /** Asks a server to release this node's etcd change lock. Throws if the request fails. */
   async releaseSlot(to: NodeId, signal: AbortSignal): Promise<void> {
-    const { view, peers, patience } = this.#options;
+    const { view, peers, timeouts } = this.#options;
     const address = view.find(to)?.meshAddress;
     if (address === undefined) throw new Error(`${nodeName(to)} is no longer a member`);
     // The Kubernetes pass waits for this, and API servers stall during an etcd election.
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(RELEASE_TIMEOUT_MS * patience)]);
+    const deadline = timeouts.signal(RELEASE_TIMEOUT_MS, signal);
     await peers.ask({ to, address, topic: JOIN_DONE_TOPIC, body: new Uint8Array(), signal: deadline });
   }
 }

@@ -1,5 +1,6 @@
 import type { KubernetesStatus } from "@cluster-os/kubernetes";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
+import type { Timeouts } from "@cluster-os/std";
 import { scaledPeriod } from "../module.ts";
 
 const CLOCKS_MS = 200;
@@ -22,18 +23,18 @@ export interface PaceInput {
   readonly servers: number;
   /** The time until the next host repair is due. */
   readonly repairMs: number;
-  readonly timeoutScale: number;
+  readonly timeouts: Timeouts;
 }
 
 /** Returns the milliseconds until the next Kubernetes pass, if no trigger fires. */
 export function kubernetesPeriodMs(input: PaceInput): number {
-  const { awaitsClocks, isBusy, certificatesMs, status, servers, repairMs, timeoutScale } = input;
-  if (awaitsClocks) return CLOCKS_MS;
-  if (isBusy) return BUSY_MS * timeoutScale;
+  const { awaitsClocks, isBusy, certificatesMs, status, servers, repairMs, timeouts } = input;
+  if (awaitsClocks) return timeouts.ms(CLOCKS_MS);
+  if (isBusy) return timeouts.ms(BUSY_MS);
   const dueMs = Math.min(repairMs, Math.max(0, certificatesMs) + SLACK_MS);
   if (status?.kind !== "server") return Math.min(dueMs, RESYNC_MS);
   const probeMs = isEtcdSettled(status, servers) ? SERVER_MS : UNSETTLED_MS;
-  return Math.min(dueMs, scaledPeriod(probeMs, timeoutScale));
+  return Math.min(dueMs, scaledPeriod(probeMs, timeouts));
 }
 
 function isEtcdSettled({ etcdMembers, leader, isEtcdFull }: KubernetesStatus, servers: number): boolean {

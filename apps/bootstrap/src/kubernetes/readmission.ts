@@ -1,6 +1,6 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { Distribution, JoinCredentials, NodePlacement } from "@cluster-os/kubernetes";
-import type { Clock, Instant, Logger } from "@cluster-os/std";
+import type { Clock, Instant, Logger, Timeouts } from "@cluster-os/std";
 
 /** The interval between checks. */
 const CHECK_MS = 60_000;
@@ -19,7 +19,7 @@ export interface ReadmissionOptions {
   /** Whether this clock agrees with the reachable servers. With a wrong clock, a valid certificate can appear expired. */
   readonly isClockRight: (signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly step: (name: string) => void;
   readonly logger: Logger;
 }
@@ -44,10 +44,10 @@ export class Readmission {
 
   /** Checks the certificate if a check is due, and replaces it if needed. Errors are thrown, and a later pass retries. */
   async round(kind: "server" | "worker" | "none", signal: AbortSignal): Promise<void> {
-    const { distribution, clock, patience, step } = this.#options;
+    const { distribution, clock, timeouts, step } = this.#options;
     if (kind === "none" || clock.now() < this.#checkAt) return;
     const access = await distribution.kubeletAccess();
-    this.#checkAt = clock.now() + (access === "good" ? CHECK_MS : RETRY_MS) * patience;
+    this.#checkAt = clock.now() + timeouts.ms(access === "good" ? CHECK_MS : RETRY_MS);
     switch (access) {
       case "good":
         this.#requestedAt = undefined;
@@ -58,7 +58,7 @@ export class Readmission {
         return;
       case "asking":
         this.#requestedAt ??= clock.now();
-        if (clock.now() - this.#requestedAt < REQUEST_TIMEOUT_MS * patience) return;
+        if (clock.now() - this.#requestedAt < timeouts.ms(REQUEST_TIMEOUT_MS)) return;
         return this.#readmit(kind, signal);
       case "ended":
         return this.#readmit(kind, signal);

@@ -4,7 +4,7 @@ import type {
   EtcdMemberStatus,
   KubernetesStatus,
 } from "@cluster-os/kubernetes";
-import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
+import { describeError, type Clock, type Instant, type Logger, type Timeouts } from "@cluster-os/std";
 import { SLOT_SECONDS } from "./join-slot.ts";
 
 /** The interval between certificate checks, and between attempts at a critical renewal. */
@@ -33,7 +33,7 @@ export interface RenewalOptions {
   /** Records in the audit log that this server renewed its certificates at `at` (Unix milliseconds). Throws on failure. */
   readonly record: (at: number) => Promise<void>;
   readonly clock: Clock;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly step: (name: string) => void;
   readonly logger: Logger;
 }
@@ -66,10 +66,10 @@ export class Renewal {
 
   /** Checks the certificates if a check is due, and renews them if needed. Errors are thrown, and a later pass retries. */
   async round(controlPlane: ControlPlaneHealth, signal: AbortSignal): Promise<void> {
-    const { distribution, clock, patience, logger } = this.#options;
+    const { distribution, clock, timeouts, logger } = this.#options;
     await this.#finishPending();
     if (clock.now() < this.#checkAt) return;
-    this.#checkAt = clock.now() + CHECK_MS * patience;
+    this.#checkAt = clock.now() + timeouts.ms(CHECK_MS);
     const state = await distribution.certificates();
     const decision = evaluateRenewal(state, controlPlane);
     if (decision.kind === "nothing") return this.#restartIfPending(controlPlane, signal);

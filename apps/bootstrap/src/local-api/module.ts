@@ -33,16 +33,16 @@ export interface StatusModule extends Module {
 
 /** Reports the state of this node and its cluster: status, members, gossip keys, metrics and support bundles. */
 export function statusModule(context: ModuleContext, modules: Dependencies): StatusModule {
-  const { protocol, feed, view, peers, distribution, timeoutScale, clock } = context;
+  const { protocol, feed, view, peers, distribution, timeouts, clock } = context;
   const status = () => nodeStatus(context, modules);
   return {
     metrics: async () => renderMetrics(await status()),
-    peerHandlers: { [SUPPORT_TOPIC]: supportHandler(view) },
+    peerHandlers: { [SUPPORT_TOPIC]: supportHandler(view, timeouts) },
     routes: {
       status,
       // An administrator requests this, so it queries etcd. node-agent requests `status`, which is cached.
       cluster: async () => {
-        const observed = await distribution.status(AbortSignal.timeout(4_000 * timeoutScale));
+        const observed = await distribution.status(timeouts.signal(4_000));
         const autopilot = autopilotStatus(modules.controlPlane.autopilot, clock.now());
         return clusterStatus(view, protocol.status.clusterId, observed, autopilot);
       },
@@ -59,7 +59,7 @@ export function statusModule(context: ModuleContext, modules: Dependencies): Sta
 }
 
 async function nodeStatus(context: ModuleContext, modules: Dependencies): Promise<NodeStatus> {
-  const { protocol, view, version, config, steps, clock } = context;
+  const { protocol, view, version, config, timeouts, steps, clock } = context;
   const { mesh, firewall, time, controlPlane, kubernetes, images, departure } = modules;
   const device: MeshObservation = mesh.mtu() === undefined ? {} : await observeMesh(context.mesh);
   return nodeReport({
@@ -89,6 +89,6 @@ async function nodeStatus(context: ModuleContext, modules: Dependencies): Promis
       configured: config.addressPlan,
       networks: readHostNetworks(),
     }),
-    patience: context.timeoutScale,
+    timeouts,
   });
 }

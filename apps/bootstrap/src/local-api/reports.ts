@@ -15,7 +15,7 @@ import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { KubernetesStatus } from "@cluster-os/kubernetes";
 import type { Member } from "@cluster-os/membership";
 import type { DeviceState } from "@cluster-os/mesh";
-import { equalBytes, type Instant } from "@cluster-os/std";
+import { equalBytes, type Instant, type Timeouts } from "@cluster-os/std";
 import { versionProblems } from "../protocol/version-skew.ts";
 import { describeAction, type AutopilotView } from "../server/autopilot/autopilot.ts";
 import type { Step } from "../steps.ts";
@@ -188,7 +188,7 @@ export interface NodeReportInput {
   readonly addressPlanProblems: readonly Problem[];
   readonly imageProblems?: readonly Problem[];
   /** The timeout scale. */
-  readonly patience: number;
+  readonly timeouts: Timeouts;
 }
 
 const CLOCK_PROBLEM = {
@@ -292,7 +292,7 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
     ],
     clockOffsets: [...input.clocks.offsets],
     ...(input.leaving !== undefined && { leaving: input.leaving }),
-    ...(input.patience !== 1 && { patience: input.patience }),
+    ...(input.timeouts.scale !== 1 && { patience: input.timeouts.scale }),
     steps: input.steps.map(({ name, atMs }) => ({ name, atMs })),
     counters: { ...input.counters },
   };

@@ -2,6 +2,7 @@ import { buffer } from "node:stream/consumers";
 import { createGzip } from "node:zlib";
 import type { SupportReportResponse } from "@cluster-os/api";
 import { execa } from "execa";
+import type { Timeouts } from "@cluster-os/std";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
 import type { View } from "../view.ts";
@@ -10,13 +11,17 @@ export const SUPPORT_TOPIC = "support-report";
 const TIMEOUT_MS = 240_000;
 
 /** Returns the handler that sends this node's logs to a server. The CLI collects them and removes secrets, in its own process. */
-export function supportHandler(view: Pick<View, "isServer">, program = "cluster-os"): PeerHandler {
+export function supportHandler(
+  view: Pick<View, "isServer">,
+  timeouts: Timeouts,
+  program = "cluster-os",
+): PeerHandler {
   return async (from, _, signal) => {
     if (!view.isServer(from)) throw new PeerApiError(403, "only a server can collect other nodes' logs");
     const child = execa(program, ["support-bundle", "--report"], {
       buffer: { stdout: false },
       stdin: "ignore",
-      timeout: TIMEOUT_MS,
+      timeout: timeouts.ms(TIMEOUT_MS),
       cancelSignal: signal,
     });
     const [report] = await Promise.all([buffer(child.stdout.pipe(createGzip())), child]);

@@ -34,7 +34,7 @@ export interface MeshModule extends Module {
 
 /** Maintains the WireGuard mesh: its interface, peers, keys, MTU and paths. */
 export function meshModule(context: ModuleContext): MeshModule {
-  const { self, view, viewChanged, description, mesh, ping, nudge, timeoutScale, clock } = context;
+  const { self, view, viewChanged, description, mesh, ping, nudge, timeouts, clock } = context;
   const logger = context.logger.child({ part: "mesh" });
   const changes = new Notifier();
   const keyOrMtuChanges = new Notifier();
@@ -108,13 +108,13 @@ export function meshModule(context: ModuleContext): MeshModule {
         triggers: [delayed(networkChanged, NEW_ADDRESS_MS)],
         round: () => underlay.round(),
       },
-      { name: "paths", everyMs: PATH_MTU_MS * timeoutScale, round: (signal) => paths.round(signal) },
+      { name: "paths", everyMs: timeouts.ms(PATH_MTU_MS), round: (signal) => paths.round(signal) },
       pathChoiceLoop(context, () => mtu !== undefined, changes.trigger),
       {
         name: "mesh-keys",
         round: async () => {
           await keys.round();
-          if (keys.described().nextWireguardKey) return ROTATION_POLICY.announceMs * timeoutScale;
+          if (keys.described().nextWireguardKey) return timeouts.ms(ROTATION_POLICY.announceMs);
         },
       },
     ],

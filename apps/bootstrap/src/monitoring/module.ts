@@ -4,7 +4,7 @@ import type { Module, ModuleContext } from "../module.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
 import { Monitoring } from "./monitoring.ts";
 
-/** Alerts and the servers' overview have no events. */
+/** Alerts and the servers' overview have no events. Not scaled, because an overview expires after a fixed time. */
 const OVERVIEW_MS = 30_000;
 
 /** Runs the exporters and Prometheus, and writes the overview for `cluster-os status`. */

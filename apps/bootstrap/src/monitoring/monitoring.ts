@@ -48,7 +48,7 @@ export class Monitoring implements Disposable {
   async round(signal: AbortSignal): Promise<number | void> {
     const { daemon, view, isReady, isMeshUp } = this.#options;
     const address = view.selfAddress;
-    const isEarly = !isReady() && daemon.clock.now() - this.#startedAt < HEAD_START_MS;
+    const isEarly = !isReady() && daemon.clock.now() - this.#startedAt < daemon.timeouts.ms(HEAD_START_MS);
     if (address === undefined || !isMeshUp() || isEarly) return 5000;
     this.#server ??= await serve(address, MONITORING_PORTS.discovery, this.#routes());
     const hasAlerts = this.#isServer && daemon.clusterSettings.current.monitoring === true;
@@ -79,7 +79,7 @@ export class Monitoring implements Disposable {
         "/metrics/mesh",
         async () => meshMetrics((await mesh.device.get(MESH_INTERFACE)).peers, clock.wallTime()),
       ],
-      ["/metrics/etcd", () => getText(ETCD_METRICS, limited())],
+      ["/metrics/etcd", () => getText(ETCD_METRICS, this.#limited())],
       ["/metrics/hub", async () => hubMetrics(this.#services.hub)],
     ]);
   }
@@ -92,7 +92,7 @@ export class Monitoring implements Disposable {
     const { kube } = controlPlane;
     if (kube && daemon.clock.now() - this.#podsReadAt > TARGETS_LIFE_MS) {
       this.#podsReadAt = daemon.clock.now();
-      this.#pods = await readPodTargets(kube, limited()).catch(() => this.#pods);
+      this.#pods = await readPodTargets(kube, this.#limited()).catch(() => this.#pods);
     }
     const addresses = new Map(view.nodeAddresses().map((node) => [node.nodeName, node.address]));
     const nodes = view.roster().flatMap(({ nodeId, hasLeft }) => {
@@ -107,7 +107,7 @@ export class Monitoring implements Disposable {
     const { controlPlane, daemon } = this.#options;
     const { kube } = controlPlane;
     // `status` and the alerts report an API that is down.
-    this.#services = (kube && (await readServices(kube, limited(signal)).catch(() => undefined))) ?? {};
+    this.#services = (kube && (await readServices(kube, this.#limited(signal)).catch(() => undefined))) ?? {};
     const alerts = prometheus === undefined ? undefined : await this.#alerts(prometheus, signal);
     return { at: daemon.clock.wallTime(), ...describeServices(this.#services), alerts };
   }
@@ -118,7 +118,7 @@ export class Monitoring implements Disposable {
     try {
       const response = await getText(
         `http://${address}:${MONITORING_PORTS.prometheus}/api/v1/alerts`,
-        limited(signal),
+        this.#limited(signal),
       );
       this.#failedQueries = 0;
       return describeAlerts(response);
@@ -136,11 +136,12 @@ export class Monitoring implements Disposable {
       .filter(({ member }) => member.status === "alive" && view.isServer(member.nodeId));
     const server = servers[Math.floor(daemon.rng.fraction() * servers.length)];
     return (
-      server && getText(`http://${server.meshAddress}:${MONITORING_PORTS.discovery}${path}`, limited(signal))
+      server &&
+      getText(`http://${server.meshAddress}:${MONITORING_PORTS.discovery}${path}`, this.#limited(signal))
     );
   }
-}
 
-function limited(...signals: readonly AbortSignal[]): AbortSignal {
-  return AbortSignal.any([...signals, AbortSignal.timeout(TIMEOUT_MS)]);
+  #limited(signal?: AbortSignal): AbortSignal {
+    return this.#options.daemon.timeouts.signal(TIMEOUT_MS, signal);
+  }
 }

@@ -1,5 +1,5 @@
 import { SLOW_FLUSH_MS, type FlushHistory } from "@cluster-os/election";
-import type { Clock, Instant } from "@cluster-os/std";
+import type { Clock, Instant, Timeouts } from "@cluster-os/std";
 
 /** The first measurements follow each other quickly, so that a busy moment at boot is corrected before the cluster forms. */
 const QUICK_ROUNDS = 3;
@@ -9,8 +9,8 @@ const USUAL_MS = 60_000;
 export interface FlushWatchOptions {
   /** Times some flushes, and may stop at one that takes at most `enoughMs`. */
   readonly measure: (enoughMs: number) => Promise<readonly number[]>;
-  /** The timeout scale, by which measured times are divided. */
-  readonly patience: number;
+  /** Measured times are divided by their scale. */
+  readonly timeouts: Timeouts;
   readonly clock: Pick<Clock, "now">;
 }
 
@@ -31,14 +31,14 @@ export class FlushWatch {
 
   /** Returns the milliseconds until the next measurement. */
   async round(): Promise<number> {
-    const { measure, patience, clock } = this.#options;
+    const { measure, timeouts, clock } = this.#options;
     const { fastestMs = Infinity, count = 0 } = this.#history ?? {};
     if (fastestMs <= SLOW_FLUSH_MS) return USUAL_MS;
     this.#startedAt ??= clock.now();
-    const times = await measure(SLOW_FLUSH_MS * patience);
+    const times = await measure(timeouts.ms(SLOW_FLUSH_MS));
     if (times.length > 0) {
       this.#history = {
-        fastestMs: Math.min(fastestMs, Math.min(...times) / patience),
+        fastestMs: Math.min(fastestMs, Math.min(...times) / timeouts.scale),
         count: count + times.length,
         spanMs: clock.now() - this.#startedAt,
       };

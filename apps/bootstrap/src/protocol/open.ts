@@ -6,11 +6,10 @@ import { readSubnets } from "../host/inventory.ts";
 
 /** Creates this node's protocol from the config file and the saved state. */
 export function openProtocol(
-  { config, keys, rng, clock }: DaemonOptions,
+  { config, keys, timeouts, rng, clock }: DaemonOptions,
   description: OwnDescription,
   state: Uint8Array | undefined,
 ): NodeProtocol {
-  const patience = config.patience ?? 1;
   return new NodeProtocol({
     identity: keys.identity,
     wireguardKey: keys.wireguard.publicKey,
@@ -23,10 +22,10 @@ export function openProtocol(
     ...(config.addressPlan && { addressPlan: config.addressPlan }),
     seeds: config.seeds ?? [],
     config: {
-      ...scaledFormationConfig(patience),
+      ...scaledFormationConfig(timeouts.scale),
       ...(config.maxServers !== undefined && { maxServers: config.maxServers }),
     },
-    membershipConfig: scaledMembershipConfig(patience),
+    membershipConfig: scaledMembershipConfig(timeouts.scale),
     rng,
     wallTime: () => clock.wallTime(),
     now: clock.now(),

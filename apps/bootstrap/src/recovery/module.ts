@@ -11,11 +11,11 @@ export function recoveryModule(
   context: ModuleContext,
   { kubernetes, snapshots }: { readonly kubernetes: KubernetesModule; readonly snapshots: SnapshotManager },
 ): Module {
-  const { protocol, view, distribution, timeoutScale, logger } = context;
+  const { protocol, view, distribution, timeouts, logger } = context;
   const self = nodeName(context.self);
   const recovery = new Recovery({
     observe: async (wanted) => {
-      const signal = AbortSignal.timeout(6_000 * timeoutScale);
+      const signal = timeouts.signal(6_000);
       // A suspect member may be alive.
       const alive = view
         .members()

@@ -7,7 +7,7 @@ import {
 import { decodeCbor, encodeCbor, nodeName, type NodeId } from "@cluster-os/identity";
 import { resourceOfDefinition, RESOURCES, type KubeClient } from "@cluster-os/kube";
 import type { Distribution } from "@cluster-os/kubernetes";
-import { describeError, type Clock, type Logger } from "@cluster-os/std";
+import { describeError, type Clock, type Logger, type Timeouts } from "@cluster-os/std";
 import { execa } from "execa";
 import { namedMembers, unreadyServers } from "../kubernetes/observe.ts";
 import { controlPlaneProblem } from "../kubernetes/renewal.ts";
@@ -30,7 +30,7 @@ export interface ClusterOptions {
   readonly distribution: Distribution;
   readonly controlPlane: () => ControlPlane;
   readonly peers: Pick<PeerApiClient, "ask">;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -40,16 +40,12 @@ export function rolloutCluster(
   options: ClusterOptions,
   orderSelf: (order: ReleaseOrder) => Promise<NodeProgress>,
 ): RolloutCluster {
-  const { self, view, distribution, controlPlane, patience, clock, logger } = options;
+  const { self, view, distribution, controlPlane, timeouts, clock, logger } = options;
   const kube = (): KubeClient => controlPlane().requireKube();
   return {
     nodes: () => readNodes(kube(), view),
     controlPlaneProblem: async () => {
-      const members = await namedMembers(
-        distribution,
-        view,
-        AbortSignal.timeout(RESPONSE_TIMEOUT_MS * patience),
-      );
+      const members = await namedMembers(distribution, view, timeouts.signal(RESPONSE_TIMEOUT_MS));
       return controlPlaneProblem(members, unreadyServers(view, self));
     },
     pause: () => controlPlane().autopilot?.pause,
@@ -60,14 +56,14 @@ export function rolloutCluster(
         return undefined;
       }),
     storage: async () => {
-      using admin = await openKube(distribution.adminKubeconfig(), patience);
+      using admin = await openKube(distribution.adminKubeconfig(), timeouts);
       const resource = resourceOfDefinition<SharedFilesystemObject>(SharedFilesystem);
       const filesystem = await admin.find(resource, { name: SHARED_FILESYSTEM_NAME });
       return (node) => mayStop(filesystem, node, clock.wallTime());
     },
     cordon: (name) => setCordon(kube(), name, true),
     uncordon: (name) => setCordon(kube(), name, false),
-    evict: (name) => evict(distribution.adminKubeconfig(), name, patience),
+    evict: (name) => evict(distribution.adminKubeconfig(), name, timeouts),
     lock: async ({ nodeId }) => (await controlPlane().slot?.tryTake(nodeId)) === true,
     unlock: async ({ nodeId }) => controlPlane().slot?.release(nodeId),
   };
@@ -96,13 +92,13 @@ async function readNodes(kube: KubeClient, view: View): Promise<readonly Release
 }
 
 async function orderPeer(
-  { view, peers, patience }: ClusterOptions,
+  { view, peers, timeouts }: ClusterOptions,
   { nodeId: to }: ReleaseNode,
   order: ReleaseOrder,
 ): Promise<NodeProgress | undefined> {
   const address = view.find(to)?.meshAddress;
   if (address === undefined) return undefined;
-  const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS * patience);
+  const signal = timeouts.signal(RESPONSE_TIMEOUT_MS);
   try {
     const response = await peers.ask({ to, address, topic: RELEASE_TOPIC, body: encodeCbor(order), signal });
     return NodeProgress.parse(decodeCbor(response));
@@ -126,11 +122,17 @@ async function setCordon(kube: KubeClient, name: string, isCordoned: boolean): P
 }
 
 /** Like `cluster-os drain`, it respects disruption budgets and does not delete pods without a controller. */
-async function evict(kubeconfig: string, name: string, patience: number): Promise<string | undefined> {
-  const args = ["drain", name, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=8s"];
+async function evict(kubeconfig: string, name: string, timeouts: Timeouts): Promise<string | undefined> {
+  const args = [
+    "drain",
+    name,
+    "--ignore-daemonsets",
+    "--delete-emptydir-data",
+    `--timeout=${timeouts.seconds(8)}s`,
+  ];
   const { failed, stderr } = await execa("kubectl", [`--kubeconfig=${kubeconfig}`, "--cache-dir=", ...args], {
     reject: false,
-    timeout: 60_000 * patience,
+    timeout: timeouts.ms(60_000),
   });
   return failed ? stderr.trim().split("\n").at(-1)?.slice(0, 300) || "kubectl drain failed" : undefined;
 }

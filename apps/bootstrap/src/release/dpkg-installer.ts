@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { describeError } from "@cluster-os/std";
+import { describeError, type Timeouts } from "@cluster-os/std";
 import { readFileIfExists, waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
 import type { BundleCheck, InstallAttempt, InstallOptions, ReleaseInstaller } from "./installer.ts";
 import { readManifest, readPackage } from "./packages/bundle.ts";
@@ -40,15 +40,15 @@ const PHASES: Readonly<Record<string, InstallAttempt["phase"]>> = {
   failed: "failed",
 };
 
-export function releaseInstaller(patience: number, root = "/"): ReleaseInstaller {
+export function releaseInstaller(timeouts: Timeouts, root = "/"): ReleaseInstaller {
   let isStarted = false;
   return {
     version: () => runIn(root, ["dpkg-query", "--show", "--showformat=${Version}", "cluster-os"]),
     check: (bundle, { debian }) => check(root, bundle, debian),
     start: async (bundle, options) => {
       if ((await readAttempt(root))?.id !== options.id) {
-        await awaitLastAttempt(root, patience);
-        await stage(root, bundle, options, patience);
+        await awaitLastAttempt(root, timeouts);
+        await stage(root, bundle, options, timeouts);
       }
       await runIn(root, ["systemctl", "start", UNIT]);
     },
@@ -95,14 +95,14 @@ async function readAttempt(root: string): Promise<InstallAttempt | undefined> {
 }
 
 /** The script disables its unit last. */
-async function awaitLastAttempt(root: string, patience: number): Promise<void> {
+async function awaitLastAttempt(root: string, timeouts: Timeouts): Promise<void> {
   const last = await readAttempt(root);
   if (!last) return;
   if (last.phase !== "confirmed" && last.phase !== "failed")
     throw new Error(`an earlier upgrade is still in the phase ${last.phase}; try again when it has ended`);
   await waitFor(async () => !existsSync(join(root, "etc/systemd/system/multi-user.target.wants", UNIT)), {
     what: `the end of ${UNIT}`,
-    timeoutMs: 60_000 * patience,
+    timeoutMs: timeouts.ms(60_000),
     everyMs: 1000,
   });
 }
@@ -112,7 +112,7 @@ async function stage(
   root: string,
   bundle: string,
   { id, debian, timeoutSeconds }: InstallOptions,
-  patience: number,
+  timeouts: Timeouts,
 ): Promise<void> {
   const directory = join(root, DIRECTORY);
   await rm(join(directory, "phase"), { force: true });
@@ -125,7 +125,7 @@ async function stage(
     id: [id],
     "apt-arguments": aptArguments,
     "own-packages": changes.filter(isOwn).map(({ name }) => name),
-    "install-seconds": [Math.ceil(INSTALL_SECONDS[debian ? "debian" : "own"] * patience)],
+    "install-seconds": [timeouts.seconds(INSTALL_SECONDS[debian ? "debian" : "own"])],
     "trial-seconds": [Math.ceil(timeoutSeconds)],
     elapsed: [0],
     ...(needsReboot && { "needs-reboot": [] }),

@@ -42,9 +42,9 @@ export class ReleaseManager {
   #isStarting = false;
 
   constructor(options: ReleaseManagerOptions) {
-    const { self, view, patience } = options;
+    const { self, view, timeouts } = options;
     this.#options = options;
-    const signal = (): AbortSignal => AbortSignal.timeout(30_000 * patience);
+    const signal = (): AbortSignal => timeouts.signal(30_000);
     this.#bundles = new PackageStore({ ...options, kind: BUNDLES, signal });
     const node = new NodeUpgrade({ ...options, fetch: (release, holders) => this.#fetch(release, holders) });
     this.#cluster = rolloutCluster(options, (order) => node.order(order));
@@ -60,7 +60,7 @@ export class ReleaseManager {
 
   /** Runs one pass on the leader. While a rollout progresses, it returns the time until the next one. */
   async lead(): Promise<number | undefined> {
-    const { clock, controlPlane, logger } = this.#options;
+    const { timeouts, clock, controlPlane, logger } = this.#options;
     if (clock.now() < this.#idleUntil) return undefined;
     // The cache only shows whether there is work. A step acts on what the API returns.
     if (!this.#hasWork(rolloutIn(await controlPlane().watches.releaseRollout.find(this.#kube))))
@@ -70,9 +70,9 @@ export class ReleaseManager {
       const next = await this.#rollout.step(rollout);
       if ((await write(next)) && next.what !== rollout.what)
         logger.info("Cluster-OS upgrade status changed", { version: next.release.version, state: next.what });
-      if (next.state === "upgrading") return BUSY_MS;
+      if (next.state === "upgrading") return timeouts.ms(BUSY_MS);
     }
-    this.#idleUntil = clock.now() + IDLE_MS;
+    this.#idleUntil = clock.now() + timeouts.ms(IDLE_MS);
     return undefined;
   }
 
@@ -125,8 +125,8 @@ export class ReleaseManager {
   }
 
   async #check({ bundle, debian = false, timeoutSeconds = Infinity }: ReleaseRequest): Promise<BundleCheck> {
-    const { installer, patience } = this.#options;
-    const shortest = settleSeconds(patience) + 30;
+    const { installer, timeouts } = this.#options;
+    const shortest = settleSeconds(timeouts) + 30;
     if (timeoutSeconds < shortest)
       throw new Error(`the health check needs a timeout of at least ${shortest} seconds`);
     const file = await stat(bundle).catch(() => undefined);
@@ -140,8 +140,8 @@ export class ReleaseManager {
   }
 
   async #start(request: ReleaseRequest, version: string): Promise<void> {
-    const { self, clock, patience } = this.#options;
-    const { debian = false, acceptStall = false, timeoutSeconds = Math.ceil(600 * patience) } = request;
+    const { self, clock, timeouts } = this.#options;
+    const { debian = false, acceptStall = false, timeoutSeconds = timeouts.seconds(600) } = request;
     const sha256 = await this.#bundles.add(request.bundle);
     const bytes = await sizeOf(this.#bundles.path(sha256));
     const release = {
@@ -183,7 +183,7 @@ export class ReleaseManager {
         return await this.#bundles.get(sha256, this.#options.holders(names));
       } catch (error) {
         if (tries === MAX_ATTEMPTS) throw error;
-        await delay(IDLE_MS);
+        await delay(this.#options.timeouts.ms(IDLE_MS));
       }
     }
   }

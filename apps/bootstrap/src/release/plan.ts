@@ -1,6 +1,7 @@
 /** The rollout's decisions. */
 import type { SlurmNodeStatus } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
+import type { Timeouts } from "@cluster-os/std";
 import { areCompatibleVersions } from "../protocol/version-skew.ts";
 
 export interface ReleaseNode {
@@ -18,8 +19,8 @@ export interface ReleaseNode {
 const CHECKED_CONDITIONS = ["MeshConnected", "KubernetesReady", "SlurmRegistered", "StorageMounted"];
 
 /** How long a node must stay healthy. It exceeds node-agent's Lease, so that a report of the old agent cannot pass. */
-export function settleSeconds(patience: number): number {
-  return Math.max(30, Math.ceil(20 * patience));
+export function settleSeconds(timeouts: Timeouts): number {
+  return Math.max(30, timeouts.seconds(20));
 }
 
 /** Workers first. The leader is last, because an upgraded leader starts operators whose image only upgraded nodes have. */

@@ -1,5 +1,5 @@
 import type { StorageDecision } from "@cluster-os/api";
-import type { Clock } from "@cluster-os/std";
+import type { Clock, Timeouts } from "@cluster-os/std";
 import {
   conditionsToKeep,
   inUpgradeOrder,
@@ -36,7 +36,7 @@ export interface RolloutCluster {
 export interface RolloutOptions {
   readonly self: string;
   readonly cluster: RolloutCluster;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly clock: Pick<Clock, "now">;
 }
 
@@ -197,14 +197,14 @@ export class ReleaseRollout {
     node: ReleaseNode,
     startedAt: number,
   ): Promise<Change> {
-    const { cluster, clock, patience } = this.#options;
+    const { cluster, clock, timeouts } = this.#options;
     const problem =
       lostCondition(node, turn.conditions ?? []) ??
       (node.role === "server" ? await cluster.controlPlaneProblem() : undefined);
     const process = `${rollout.release.id} ${node.name} ${startedAt}`;
     if (problem !== undefined) this.#healthy = undefined;
     else if (this.#healthy?.process !== process) this.#healthy = { process, since: clock.now() };
-    else if (clock.now() - this.#healthy.since >= settleSeconds(patience) * 1000)
+    else if (clock.now() - this.#healthy.since >= settleSeconds(timeouts) * 1000)
       await this.#order(rollout, node, "confirm");
     return {
       ...upgrading(`${node.name}: ${problem ?? "checking that it stays healthy"}`),

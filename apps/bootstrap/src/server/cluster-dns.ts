@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { MANAGED_BY } from "@cluster-os/api";
 import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/kube";
 import { upstreamNameservers, withNodeDns, type NetworkPlan, type NodeDns } from "@cluster-os/kubernetes";
-import type { Logger } from "@cluster-os/std";
+import type { Logger, Timeouts } from "@cluster-os/std";
 import { GatedTask } from "./gated-task.ts";
 import { createOnce, FIELD_MANAGER } from "./kube.ts";
 import { COREDNS, NAME_SERVERS, type ServerWatches } from "./watches.ts";
@@ -25,7 +25,7 @@ export interface ClusterDnsOptions {
   readonly nodes: () => NodeDns["nodes"];
   /** Changes whenever `servers` or `nodes` may have. */
   readonly revision: () => readonly unknown[];
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly logger: Logger;
 }
 
@@ -47,7 +47,7 @@ export class ClusterDns {
   async round(now: number, isLeader: boolean): Promise<void> {
     // One pass after the write, so that the kubelets' caches have the new ConfigMap.
     if (this.#unannounced !== undefined) await this.#announce(this.#unannounced);
-    if (now - this.#checkedAt < CHECK_MS * this.#options.patience) return;
+    if (now - this.#checkedAt < this.#options.timeouts.ms(CHECK_MS)) return;
     this.#checkedAt = now;
     const reports = await this.#report();
     if (!isLeader) return;

@@ -7,7 +7,7 @@ import { LABELS_OF_SERVERS, type Distribution } from "@cluster-os/kubernetes";
 import type { KubeClient, Node } from "@cluster-os/kube";
 import { MAX_INDEX } from "@cluster-os/mesh";
 import { Notifier, type Trigger } from "@cluster-os/reconcile";
-import { describeError, type Clock, type Logger, type Rng } from "@cluster-os/std";
+import { describeError, type Clock, type Logger, type Rng, type Timeouts } from "@cluster-os/std";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import { JoinSlot } from "../kubernetes/join-slot.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
@@ -63,10 +63,12 @@ export interface ControlPlaneOptions {
   /** The `users` of the config file. */
   readonly users?: readonly ConfigUser[] | undefined;
   readonly otherClusters: OtherClusters;
-  /** The timeout scale. */
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   /** Autopilot's inputs, and the function that publishes its decisions. */
-  readonly autopilot: Omit<AutopilotOptions, "removeDeadMember" | "onChange" | "record" | "clock" | "logger">;
+  readonly autopilot: Omit<
+    AutopilotOptions,
+    "removeDeadMember" | "onChange" | "record" | "timeouts" | "clock" | "logger"
+  >;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
@@ -100,7 +102,7 @@ export class ControlPlane {
   #roles: RolesObject | undefined;
   #merger: MergeController | undefined;
   readonly #autopilot: Autopilot;
-  readonly #pace = new AutopilotPace();
+  readonly #pace: AutopilotPace;
   readonly #autopilotNodes: AutopilotOptions["nodes"];
   readonly #tasks = {
     configuration: new GatedTask(),
@@ -121,7 +123,8 @@ export class ControlPlane {
 
   constructor(options: ControlPlaneOptions) {
     this.#options = options;
-    const { distribution, view, clock, logger } = options;
+    const { distribution, view, timeouts, clock, logger } = options;
+    this.#pace = new AutopilotPace(timeouts);
     this.watches = new ServerWatches(options);
     const { lease } = this.watches;
     lease.changed(() => {
@@ -135,6 +138,7 @@ export class ControlPlane {
       removeDeadMember: (member, signal) => distribution.bury(member, signal),
       onChange: (change) => this.#onAutopilotChange(change),
       record: (event, at) => this.record(event, { at, by: "autopilot" }),
+      timeouts,
       clock,
       logger,
     });
@@ -333,7 +337,7 @@ export class ControlPlane {
         ({ spec }) => spec?.admission === "Revoked" || spec?.admission === "Approved",
       );
       if (isUnfinished || !isMember) return 0;
-      return this.#admission?.isAuditBehind ? AUDIT_RETRY_MS : undefined;
+      return this.#admission?.isAuditBehind ? this.#options.timeouts.ms(AUDIT_RETRY_MS) : undefined;
     });
     return isMember;
   }
@@ -351,9 +355,9 @@ export class ControlPlane {
   }
 
   #deleteFailedServers(nodes: readonly Node[], signal: AbortSignal): Promise<boolean> {
-    const { view, autopilot, distribution, patience, logger } = this.#options;
+    const { view, autopilot, distribution, timeouts, logger } = this.#options;
     return deleteFailedServers(nodes, {
-      openAsAdmin: () => openKube(distribution.adminKubeconfig(), patience),
+      openAsAdmin: () => openKube(distribution.adminKubeconfig(), timeouts),
       failedWorkers: () =>
         this.#autopilotNodes()
           .filter(({ nodeId, isFailed }) => isFailed && !view.isServer(nodeId))
@@ -429,7 +433,7 @@ export class ControlPlane {
         digest: manifests.digest,
         installed,
       });
-      await createBaseObjects(distribution, manifestsPath, this.#options.patience);
+      await createBaseObjects(distribution, manifestsPath, this.#options.timeouts);
     }
     this.#isInstalled = true;
   }
@@ -447,11 +451,11 @@ export class ControlPlane {
       path: kubeconfigPath,
     };
     await distribution.issueKubeconfig(request, signal);
-    const kube = await openKube(kubeconfigPath, this.#options.patience);
+    const kube = await openKube(kubeconfigPath, this.#options.timeouts);
     const { addressPlan } = view;
     if (!addressPlan) throw new Error("a server without an address plan");
     const roster = () => view.roster();
-    const deadline = () => AbortSignal.timeout(30_000 * this.#options.patience);
+    const deadline = () => this.#options.timeouts.signal(30_000);
     const removeMember = (name: string) => distribution.removeMember(name, deadline());
     const holder = nodeName(self);
     const events = new NodeEvents({ kube, instance: holder, clock, rng, logger });
@@ -496,8 +500,7 @@ export class ControlPlane {
       view,
       self,
       events,
-      etcdMembers: async () =>
-        (await distribution.status(AbortSignal.timeout(4_000 * this.#options.patience))).etcdMembers,
+      etcdMembers: async () => (await distribution.status(this.#options.timeouts.signal(4_000))).etcdMembers,
       removeMember,
       removeVoter: (name) => distribution.removeVoter(name, deadline()),
       rng,
@@ -517,7 +520,7 @@ export class ControlPlane {
       kube,
       ...CONTROL_LEASE,
       holder,
-      durationSeconds: 8 * this.#options.patience,
+      durationSeconds: this.#options.timeouts.seconds(8),
     });
     this.#slot = new JoinSlot(kube, clock);
     this.#configuration = new ConfigurationObject({ kube, settings: this.#options.settings, logger });
@@ -541,8 +544,8 @@ export class ControlPlane {
 export async function createBaseObjects(
   distribution: Distribution,
   manifestsPath: string,
-  patience: number,
+  timeouts: Timeouts,
 ): Promise<void> {
-  using kube = await openKube(distribution.adminKubeconfig(), patience);
-  await install(kube, await readManifests(manifestsPath), patience);
+  using kube = await openKube(distribution.adminKubeconfig(), timeouts);
+  await install(kube, await readManifests(manifestsPath), timeouts);
 }

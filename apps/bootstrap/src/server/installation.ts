@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import { baseObjects, MANAGED_BY, NAMESPACE, withOperatorReplicas } from "@cluster-os/api";
 import { RESOURCES, type ConfigMap, type KubeClient, type KubeObject } from "@cluster-os/kube";
 import { scalePodTimeouts } from "@cluster-os/kubernetes";
+import type { Timeouts } from "@cluster-os/std";
 import { readPackageVersion } from "@cluster-os/std/drivers";
 import type { Installation } from "./installation-plan.ts";
 import { applyObject } from "./kube.ts";
@@ -32,12 +33,12 @@ export async function readInstalled(kube: KubeClient): Promise<Installation | un
 }
 
 /** Applies all manifests, then records their version. Safe to interrupt and repeat. The pods get the timeout scale. */
-export async function install(kube: KubeClient, manifests: Manifests, patience = 1): Promise<void> {
+export async function install(kube: KubeClient, manifests: Manifests, timeouts: Timeouts): Promise<void> {
   const { version, digest } = manifests;
   // The chart allows five replicas at most.
   const nodes = await kube.list(RESOURCES.node, { limit: 5 });
   const objects = withOperatorReplicas(manifests.objects, nodes.items.length);
-  for (const object of [...baseObjects(), ...scalePodTimeouts(objects, patience)])
+  for (const object of [...baseObjects(), ...scalePodTimeouts(objects, timeouts.scale)])
     await applyObject(kube, object);
   const record: ConfigMap = {
     apiVersion: "v1",

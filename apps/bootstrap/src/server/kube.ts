@@ -13,6 +13,7 @@ import {
   when,
   type KubeObject,
 } from "@cluster-os/kube";
+import type { Timeouts } from "@cluster-os/std";
 
 export const FIELD_MANAGER = BOOTSTRAP_MANAGER;
 
@@ -22,10 +23,10 @@ export const CLUSTER_CONFIGURATIONS = resourceOfDefinition<ClusterConfigurationO
 const OWN_RESOURCES = [CLUSTER_NODES, CLUSTER_CONFIGURATIONS];
 
 /** Opens an API client with the identity in `kubeconfigPath`. Requests time out after 10 s, times the timeout scale. */
-export async function openKube(kubeconfigPath: string, patience: number): Promise<KubeClient> {
+export async function openKube(kubeconfigPath: string, timeouts: Timeouts): Promise<KubeClient> {
   return new KubeClient(await connectionFromKubeconfig(kubeconfigPath), {
     userAgent: FIELD_MANAGER,
-    timeoutMs: 10_000 * patience,
+    timeoutMs: timeouts.ms(10_000),
   });
 }
 

@@ -1,6 +1,6 @@
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import { RESOURCES, type KubeClient, type Node } from "@cluster-os/kube";
-import { describeError, type Logger } from "@cluster-os/std";
+import { describeError, type Logger, type Timeouts } from "@cluster-os/std";
 import { CLUSTER_NODES, FIELD_MANAGER } from "./kube.ts";
 
 export const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane";
@@ -19,7 +19,7 @@ export interface NodeRestorationOptions {
   readonly serverLabels: readonly string[];
   /** Asks a member to register its Node again. */
   readonly askToRegister: (nodeId: NodeId) => Promise<void>;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly logger: Logger;
 }
 
@@ -40,14 +40,14 @@ export class NodeRestoration {
 
   /** Returns the milliseconds until its next deadline, or Infinity. */
   async round(nodes: readonly Node[], now: number): Promise<number> {
-    const { readyMembers, readyServers, patience } = this.#options;
+    const { readyMembers, readyServers, timeouts } = this.#options;
     const byName = new Map(nodes.map((node) => [node.metadata.name, node]));
     const before = this.#members;
     this.#members = new Map(
       readyMembers().map((nodeId): [NodeId, number | "present"] => {
         if (byName.has(nodeName(nodeId))) return [nodeId, "present"];
-        const known = before.get(nodeId) ?? now + STARTING_MS * patience;
-        return [nodeId, known === "present" ? now + DELETED_MS * patience : known];
+        const known = before.get(nodeId) ?? now + timeouts.ms(STARTING_MS);
+        return [nodeId, known === "present" ? now + timeouts.ms(DELETED_MS) : known];
       }),
     );
     for (const [nodeId, due] of this.#members) {
@@ -61,10 +61,10 @@ export class NodeRestoration {
   }
 
   async #requestRegistration(nodeId: NodeId, now: number): Promise<void> {
-    const { kube, askToRegister, patience, logger } = this.#options;
+    const { kube, askToRegister, timeouts, logger } = this.#options;
     const name = nodeName(nodeId);
     const clusterNode = await kube.find(CLUSTER_NODES, { name });
-    this.#members.set(nodeId, now + STARTING_MS * patience);
+    this.#members.set(nodeId, now + timeouts.ms(STARTING_MS));
     // Deleting the ClusterNode removes a node on purpose.
     if (!clusterNode || clusterNode.metadata.deletionTimestamp !== undefined) return;
     // Registering restarts the kubelet, so the cache alone does not decide.

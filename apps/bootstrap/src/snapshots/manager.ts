@@ -1,8 +1,8 @@
-import { durationSeconds, type ClusterConfigFile } from "@cluster-os/api";
+import { durationSeconds } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
 import type { Distribution } from "@cluster-os/kubernetes";
 import type { MemberStatus } from "@cluster-os/membership";
-import type { Clock, Logger, Rng } from "@cluster-os/std";
+import type { Clock, Logger, Rng, Timeouts } from "@cluster-os/std";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import type { Holder } from "../files/fetching.ts";
 import type { PeerApiClient } from "../peer-api/client.ts";
@@ -20,7 +20,7 @@ import { SnapshotStore } from "./store.ts";
 export interface SnapshotManagerOptions {
   readonly self: NodeId;
   readonly directory: string;
-  readonly config: Pick<ClusterConfigFile, "patience">;
+  readonly timeouts: Timeouts;
   readonly clusterSettings: Pick<ClusterSettings, "current">;
   readonly view: Pick<View, "members" | "isServer">;
   readonly distribution: Pick<Distribution, "snapshot">;
@@ -113,7 +113,7 @@ export class SnapshotManager {
   }
 
   async #fetch(name: string, holders: readonly string[], key: Uint8Array): Promise<void> {
-    const { peers, config, logger } = this.#options;
+    const { peers, timeouts, logger } = this.#options;
     const path = this.store.path(name);
     await fetchSnapshot({
       peers,
@@ -121,7 +121,7 @@ export class SnapshotManager {
       path,
       holders: this.#others().filter((other) => holders.includes(other.name)),
       verify: (tempPath) => verifyFile(tempPath, key),
-      signal: () => AbortSignal.timeout(CHUNK_TIMEOUT_MS * (config.patience ?? 1)),
+      signal: () => timeouts.signal(CHUNK_TIMEOUT_MS),
     });
     logger.info("fetched a snapshot", { name });
   }

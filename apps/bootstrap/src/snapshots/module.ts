@@ -26,7 +26,7 @@ export function snapshotsModule(
     loops: [
       {
         name: "snapshots",
-        everyMs: SCHEDULE_MS * context.timeoutScale,
+        everyMs: context.timeouts.ms(SCHEDULE_MS),
         round: (signal) => snapshots.round(signal),
       },
     ],

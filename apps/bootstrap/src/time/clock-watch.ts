@@ -1,5 +1,5 @@
 import type { NodeId } from "@cluster-os/identity";
-import type { Instant } from "@cluster-os/std";
+import type { Instant, Timeouts } from "@cluster-os/std";
 import { agreement } from "@cluster-os/time";
 
 /** A live server other than this node. */
@@ -14,6 +14,7 @@ export interface ClockWatchOptions {
   /** Measures how far this clock is ahead of that server's, in milliseconds. Throws if it does not respond. */
   readonly measureOffset: (server: OtherServer, signal: AbortSignal) => Promise<number>;
   readonly now: () => Instant;
+  readonly timeouts: Timeouts;
 }
 
 /** How far this clock was ahead of another node's at the last measurement. */
@@ -22,10 +23,10 @@ export interface ClockOffset {
   readonly offsetMs: number;
 }
 
-/** Short, because the query is soon repeated, and an offset can be wrong by half of this. */
+/** Short and not scaled, because the query is soon repeated, and an offset can be wrong by half of this. */
 const QUERY_TIMEOUT_MS = 1_200;
 /** How long to wait for servers that gossip reports as alive but that do not respond, before ignoring them. */
-const PATIENCE_MS = 15_000;
+const RESPONSE_WAIT_MS = 15_000;
 
 /**
  * Tracks this node's clock offset from the servers. Certificates are issued only between nodes whose clocks agree, because one
@@ -33,6 +34,7 @@ const PATIENCE_MS = 15_000;
  */
 export class ClockWatch {
   readonly #options: ClockWatchOptions;
+  readonly #waitMs: number;
   #offsets: readonly ClockOffset[] = [];
   #waitingSince: Instant | undefined;
   #isAwaited = false;
@@ -41,6 +43,7 @@ export class ClockWatch {
 
   constructor(options: ClockWatchOptions) {
     this.#options = options;
+    this.#waitMs = options.timeouts.ms(RESPONSE_WAIT_MS);
   }
 
   get offsets(): readonly ClockOffset[] {
@@ -55,7 +58,7 @@ export class ClockWatch {
   /** Whether a server's response is outstanding. It should be queried again soon, because its mesh can come up at any moment. */
   get isIncomplete(): boolean {
     // The waiting operation may have been cancelled, in which case nothing queries again.
-    return this.#isIncomplete && this.#options.now() - (this.#waitingSince ?? 0) <= PATIENCE_MS;
+    return this.#isIncomplete && this.#options.now() - (this.#waitingSince ?? 0) <= this.#waitMs;
   }
 
   /** Measures the offsets from all live servers. Returns how many of them did not respond. */
@@ -93,7 +96,7 @@ export class ClockWatch {
     const unreachable = await this.measure(signal);
     const now = this.#options.now();
     this.#waitingSince ??= now;
-    this.#isIncomplete = unreachable > 0 && now - this.#waitingSince <= PATIENCE_MS;
+    this.#isIncomplete = unreachable > 0 && now - this.#waitingSince <= this.#waitMs;
     this.#isAwaited = !this.#isClose;
     return !this.#isIncomplete && !this.#isAwaited;
   }

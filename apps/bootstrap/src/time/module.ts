@@ -21,12 +21,12 @@ export interface TimeModule extends Module {
 
 /** Configures chrony, and measures this clock's offset from the servers' clocks. */
 export function timeModule(context: ModuleContext, { mesh }: { readonly mesh: MeshModule }): TimeModule {
-  const { self, view, viewChanged, description, peers, chrony, config, timeoutScale, clock, logger } =
-    context;
+  const { self, view, viewChanged, description, peers, chrony, config, timeouts, clock, logger } = context;
   const clocks = new ClockWatch({
     servers: () => liveServers(view, self),
     measureOffset: (server, signal) => measureClockOffset(peers, clock, server, signal),
     now: () => clock.now(),
+    timeouts,
   });
   const offsetsMs = () => clocks.offsets.map(({ offsetMs }) => offsetMs);
   const controller = new TimeController({
@@ -64,7 +64,7 @@ export function timeModule(context: ModuleContext, { mesh }: { readonly mesh: Me
           await controller.round(signal);
           if (!description.isReady || controller.isCatchingUp) return STARTING_MS;
           if (unreachable > 0 || !agreement(offsetsMs()).isClose)
-            return scaledPeriod(DISAGREEING_MS, timeoutScale);
+            return scaledPeriod(DISAGREEING_MS, timeouts);
         },
       },
     ],

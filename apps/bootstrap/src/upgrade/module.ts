@@ -6,7 +6,7 @@ import { RESOURCES, type KubeClient, type Node } from "@cluster-os/kube";
 import { compareVersions, type Distribution } from "@cluster-os/kubernetes";
 import { distinct } from "@cluster-os/reconcile";
 import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
-import type { Clock, Logger } from "@cluster-os/std";
+import type { Clock, Logger, Timeouts } from "@cluster-os/std";
 import type { Holder } from "../files/fetching.ts";
 import { namedMembers, unreadyServers } from "../kubernetes/observe.ts";
 import { ownSlot } from "../kubernetes/own-slot.ts";
@@ -44,7 +44,7 @@ interface UpgradeOptions {
   readonly controlPlane: () => ControlPlane;
   readonly peers: Pick<PeerApiClient, "ask">;
   readonly manager: PackageManager;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly step: (name: string) => void;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -68,8 +68,7 @@ export class UpgradeModule implements Module {
       ...context,
       directory: context.settings.packagesDirectory,
       controlPlane: () => modules.controlPlane,
-      manager: dpkg(context.distribution.package, context.timeoutScale),
-      patience: context.timeoutScale,
+      manager: dpkg(context.distribution.package, context.timeouts),
       step: (name) => context.steps.reach(name),
       logger: context.logger.child({ part: "upgrade" }),
     };
@@ -78,7 +77,7 @@ export class UpgradeModule implements Module {
     this.#packages = new PackageStore({ directory, peers, signal: () => this.#deadline() });
     this.node = new KubernetesNodeUpgrade({
       ...options,
-      retryMs: RETRY_MS * options.patience,
+      retryMs: options.timeouts.ms(RETRY_MS),
       packages: this.#packages,
       slot: ownSlot(() => controlPlane().slot, self),
       holders: (names) => this.#holders(names),
@@ -87,7 +86,7 @@ export class UpgradeModule implements Module {
     this.#release = new ReleaseManager({
       ...options,
       directory: join(directory, "../releases"),
-      installer: releaseInstaller(options.patience),
+      installer: releaseInstaller(options.timeouts),
       holders: (names) => this.#holders(names),
     });
     this.peerHandlers = { ...this.#release.handlers, ...this.node.handlers, ...this.#packages.handlers };
@@ -102,7 +101,7 @@ export class UpgradeModule implements Module {
       pause: () => controlPlane().autopilot?.pause,
       order: (node, order, signal) => this.#order(node, order, signal),
       record: (event: AuditEvent) => controlPlane().record(event, { by: "upgrade" }),
-      patience: options.patience,
+      timeouts: options.timeouts,
       clock,
       logger,
     });
@@ -136,7 +135,7 @@ export class UpgradeModule implements Module {
       const state = desired.data?.["state"];
       return state === "done" || state === "stopped" ? undefined : 0;
     });
-    return (await this.#release.lead()) ?? LEADER_MS * this.#options.patience;
+    return (await this.#release.lead()) ?? this.#options.timeouts.ms(LEADER_MS);
   }
 
   /** Reports the progress of a Kubernetes upgrade. Throws a PeerApiError unless this node is a ready server. */
@@ -219,7 +218,7 @@ export class UpgradeModule implements Module {
   }
 
   #deadline(): AbortSignal {
-    return AbortSignal.timeout(RESPONSE_TIMEOUT_MS * this.#options.patience);
+    return this.#options.timeouts.signal(RESPONSE_TIMEOUT_MS);
   }
 }
 

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { runProgram, systemUnits, tryProgram } from "@cluster-os/host";
-import { describeError } from "@cluster-os/std";
+import { describeError, type Timeouts } from "@cluster-os/std";
 import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
 
 /** The control file's field with the Kubernetes version that a package contains; see infra/deb. */
@@ -20,15 +20,15 @@ export interface PackageManager {
   readonly install: (file: string, signal: AbortSignal) => Promise<void>;
 }
 
-/** Returns a dpkg(1) package manager for the named package. The timeout scale applies to the installation. */
-export function dpkg(wanted: string, patience: number): PackageManager {
+/** Returns a dpkg(1) package manager for the named package. */
+export function dpkg(wanted: string, timeouts: Timeouts): PackageManager {
   return {
     versionIn: (file) => versionIn(file, wanted),
     isInstalled: async () => {
       const stdout = await runProgram("dpkg-query", ["--show", "--showformat=${db:Status-Status}", wanted]);
       return stdout === "installed";
     },
-    install: (file, signal) => install(file, INSTALL_MS * patience, signal),
+    install: (file, signal) => install(file, timeouts, signal),
   };
 }
 
@@ -53,7 +53,7 @@ async function versionIn(file: string, wanted: string): Promise<string> {
 }
 
 /** Runs dpkg through systemd with its output in a file. With a pipe to this process, dpkg would abort when this process exits. */
-async function install(file: string, timeout: number, signal: AbortSignal): Promise<void> {
+async function install(file: string, timeouts: Timeouts, signal: AbortSignal): Promise<void> {
   const log = `${file}.log`;
   const options = [
     "--quiet",
@@ -66,8 +66,8 @@ async function install(file: string, timeout: number, signal: AbortSignal): Prom
   // An installation that an earlier process started keeps running in its unit.
   await waitFor(async () => !(await isInstalling(signal)), {
     what: "another package installation to finish",
-    timeoutMs: timeout,
-    everyMs: 1000,
+    timeoutMs: timeouts.ms(INSTALL_MS),
+    everyMs: timeouts.ms(1000),
     signal,
   });
   await rm(log, { force: true });
@@ -75,7 +75,7 @@ async function install(file: string, timeout: number, signal: AbortSignal): Prom
   const failure = (why: string): Error => new Error(`dpkg could not install the package: ${why}`);
   const { exitCode, stderr } = await tryProgram("systemd-run", [...options, ...output, ...dpkg], {
     signal,
-    timeoutMs: timeout,
+    timeoutMs: timeouts.ms(INSTALL_MS),
   }).catch((error: unknown) => Promise.reject(failure(describeError(error))));
   if (exitCode === 0) return;
   const logged = lastLine((await readFileIfExists(log))?.toString("utf8") ?? "");

@@ -3,7 +3,7 @@ import type { AuditEvent } from "@cluster-os/admission";
 import type { UpgradeOrder, UpgradeProgress, UpgradeReport } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
 import { compareVersions } from "@cluster-os/kubernetes";
-import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
+import { describeError, type Clock, type Instant, type Logger, type Timeouts } from "@cluster-os/std";
 import { compareUpgradeOrder, planUpgrade, type UpgradeNode, type UpgradeStep } from "./plan.ts";
 import type { StoredUpgrade, RolloutStatus, UpgradeObject } from "./upgrade-object.ts";
 
@@ -23,7 +23,7 @@ export interface RolloutOptions {
   /** Appends an event to the audit log, if the log is writable. Idempotent. */
   readonly record: (event: AuditEvent) => Promise<void>;
   /** The timeout scale. */
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -152,14 +152,14 @@ export class Rollout {
 
   /** Records that a node reports a step as done. Returns a problem if Kubernetes does not confirm that in time. */
   #recordDone({ name }: UpgradeNode, part: UpgradeOrder["part"]): string | undefined {
-    const { patience, clock } = this.#options;
+    const { timeouts, clock } = this.#options;
     if (part === "package") this.#reported.packages.add(name);
     if (part === "control-plane") this.#reported.controlPlanes.add(name);
     if (part !== "kubelet") return undefined;
     // A started kubelet is not necessarily running. Once it reports its version to Kubernetes, the node gets no further orders.
     const since = this.#reported.kubelets.get(name) ?? clock.now();
     this.#reported.kubelets.set(name, since);
-    return clock.now() - since < KUBELET_MS * patience
+    return clock.now() - since < timeouts.ms(KUBELET_MS)
       ? undefined
       : "its kubelet was started but has not reported to Kubernetes; run journalctl --unit kubelet on that node";
   }

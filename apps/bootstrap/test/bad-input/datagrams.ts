@@ -5,7 +5,7 @@ import { mutated } from "./corpus.ts";
 
 /** A batch of this size fits the gossip port's receive buffer, so the kernel drops no datagram. */
 const BATCH_SIZE = 500;
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 /** Sends mutated datagrams as fast as the agent receives them. */
 export class DatagramSender implements AsyncDisposable {
@@ -34,7 +34,7 @@ export class DatagramSender implements AsyncDisposable {
       const before = await received();
       const size = Math.min(BATCH_SIZE, count - sent);
       for (let at = 0; at < size; at += 1) this.#socket.send(mutated(rng, messages), this.#port, "127.0.0.1");
-      const deadline = performance.now() + PATIENCE_MS;
+      const deadline = performance.now() + TIMEOUT_MS;
       while ((await received()) < before + size) {
         if (performance.now() > deadline)
           throw new Error("datagrams were dropped, or the agent did not read them");

@@ -11,6 +11,7 @@ import { agreementKeyFromPrivate } from "@cluster-os/identity";
 import { loadOrCreateKeys } from "@cluster-os/identity/drivers";
 import { InMemoryWireGuard } from "@cluster-os/mesh";
 import { IpLink } from "@cluster-os/mesh/drivers";
+import { Timeouts } from "@cluster-os/std";
 import { createLogger, systemClock, systemRng } from "@cluster-os/std/drivers";
 import { ClusterSettings } from "../../src/cluster-settings.ts";
 import { startDaemon } from "../../src/daemon.ts";
@@ -54,6 +55,7 @@ const chrony = {
   act: noop,
 };
 const daemon = await startDaemon({
+  timeouts: Timeouts.DEFAULT,
   settings,
   config,
   clusterSettings: await ClusterSettings.open({

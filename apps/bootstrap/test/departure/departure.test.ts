@@ -1,7 +1,7 @@
 import { access, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import type { NodeId } from "@cluster-os/identity";
 import { expect } from "chai";
 import { startedMarkerPath } from "../../src/departure/depart.ts";
@@ -126,7 +126,7 @@ class SimulatedNode {
       stopMesh: () => this.#do("mesh", () => (this.hasMesh = false)),
       onFinished: (hasLeft) => void (this.ended = hasLeft),
       clock: { now: () => 0, wallTime: () => 0 },
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
       logger: silentLogger,
     });
   }

@@ -1,6 +1,6 @@
 import type { NodeId } from "@cluster-os/identity";
 import type { JoinCredentials, KubeletAccess, NodePlacement } from "@cluster-os/kubernetes";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { Readmission } from "../../src/kubernetes/readmission.ts";
 
@@ -40,7 +40,7 @@ describe("a kubelet whose certificate has expired", () => {
       },
       isClockRight: () => Promise.resolve(isClockRight),
       clock: { now: () => now, wallTime: () => now },
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
       step: (name) => calls.push(name),
       logger: silentLogger,
     });

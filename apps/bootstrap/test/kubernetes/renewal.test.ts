@@ -1,5 +1,5 @@
 import type { CertificateState, EtcdMemberStatus } from "@cluster-os/kubernetes";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import {
   evaluateRenewal,
@@ -115,7 +115,7 @@ describe("a renewal", () => {
         calls.push(`recorded for ${at}`);
       },
       clock: { now: () => now, wallTime: () => 1_000 + now },
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
       step: (name) => calls.push(name),
       logger: silentLogger,
     });

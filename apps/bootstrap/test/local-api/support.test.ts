@@ -1,6 +1,6 @@
 import { gunzipSync } from "node:zlib";
 import { generateIdentity } from "@cluster-os/identity";
-import { seededRng } from "@cluster-os/std";
+import { seededRng, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { supportHandler } from "../../src/local-api/support.ts";
 
@@ -8,7 +8,7 @@ describe("a request for this node's support report", function () {
   this.timeout(60_000);
   const { nodeId } = generateIdentity(seededRng(1));
   const request = (isServer: boolean, command: string) =>
-    supportHandler({ isServer: () => isServer }, command)(
+    supportHandler({ isServer: () => isServer }, Timeouts.DEFAULT, command)(
       nodeId,
       new Uint8Array(),
       new AbortController().signal,

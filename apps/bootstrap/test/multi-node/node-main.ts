@@ -11,7 +11,7 @@ import { decodeConfigFile, parseConfigFile, settingsOfFile } from "@cluster-os/a
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { agreementKeyFromPrivate, nodeName } from "@cluster-os/identity";
 import { loadOrCreateKeys } from "@cluster-os/identity/drivers";
-import { silentLogger, toHex } from "@cluster-os/std";
+import { silentLogger, toHex, Timeouts } from "@cluster-os/std";
 import { IpLink, nudge, ping, UserspaceWireGuard } from "@cluster-os/mesh/drivers";
 import { createLogger, delay, systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import { ClusterSettings } from "../../src/cluster-settings.ts";
@@ -70,6 +70,7 @@ async function start() {
   const config = parseConfigFile(decodeConfigFile(await readFile(settings.configPath)), settings.configPath);
   const keys = await loadOrCreateKeys(settings.identityDirectory, systemRng);
   await startDaemon({
+    timeouts: Timeouts.DEFAULT,
     settings,
     config,
     clusterSettings: await ClusterSettings.open({

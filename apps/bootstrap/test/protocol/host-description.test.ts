@@ -1,5 +1,6 @@
 import { parseConfigFile } from "@cluster-os/api";
 import { expect } from "chai";
+import { Timeouts } from "@cluster-os/std";
 import { describeHost } from "../../src/protocol/description.ts";
 import { FlushWatch } from "../../src/protocol/flush-watch.ts";
 
@@ -26,7 +27,7 @@ describe("a node's description of its hardware", () => {
     let times = [200, 400];
     const watch = new FlushWatch({
       measure: () => Promise.resolve(times),
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
       clock: { now: () => now },
     });
     const after = async (passes: number) => {

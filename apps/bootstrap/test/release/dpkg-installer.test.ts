@@ -1,5 +1,6 @@
 import { readFile, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Timeouts } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
@@ -54,7 +55,7 @@ describe("the release installer, with real apt and dpkg", function () {
       { name: "libold", version: "1" },
       ...kernel("6.9"),
     ]);
-    installer = releaseInstaller(1, system.root);
+    installer = releaseInstaller(Timeouts.DEFAULT, system.root);
   });
   afterEach(() => system.remove());
 

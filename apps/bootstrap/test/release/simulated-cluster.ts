@@ -1,6 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { StorageDecision } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
+import { Timeouts } from "@cluster-os/std";
 import type { InstallAttempt, ReleaseInstaller } from "../../src/release/installer.ts";
 import { NodeUpgrade } from "../../src/release/node-upgrade.ts";
 import type { ReleaseNode } from "../../src/release/plan.ts";
@@ -164,6 +165,6 @@ export class SimulatedCluster {
         if (this.lockHolder === name) this.lockHolder = undefined;
       },
     };
-    return new ReleaseRollout({ self: this.leader, cluster, patience: 1, clock: this });
+    return new ReleaseRollout({ self: this.leader, cluster, timeouts: Timeouts.DEFAULT, clock: this });
   }
 }

@@ -5,8 +5,12 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { AGENTS_GROUP, agentUser } from "@cluster-os/api";
 import { generateIdentity, nodeName } from "@cluster-os/identity";
-import { seededRng } from "@cluster-os/std";
-import { checkAgentRequest } from "../../src/server/certificates/agent-certificates.ts";
+import type { KubeClient } from "@cluster-os/kube";
+import { seededRng, Timeouts } from "@cluster-os/std";
+import {
+  checkAgentRequest,
+  issueAgentCertificate,
+} from "../../src/server/certificates/agent-certificates.ts";
 
 const { nodeId } = generateIdentity(seededRng(1));
 const other = generateIdentity(seededRng(2)).nodeId;
@@ -46,5 +50,51 @@ describe("checkAgentRequest", () => {
     expect(() => checkAgentRequest("hello", nodeId)).to.throw("not a PKCS#10");
     const pem = "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----";
     expect(() => checkAgentRequest(pem, nodeId)).to.throw("cannot be parsed");
+  });
+});
+
+describe("issueAgentCertificate", () => {
+  /** Requests a certificate from an API whose signer responds with `sign`. Returns the result and the requests that remain. */
+  async function issue(timeouts: Timeouts, sign: (caller: AbortController) => string | undefined) {
+    const caller = new AbortController();
+    const stored = new Set<string>();
+    const kube = {
+      create: (_: unknown, object: { metadata: { name: string } }) => {
+        stored.add(object.metadata.name);
+        return Promise.resolve(object);
+      },
+      replace: () => Promise.resolve(),
+      find: () => Promise.resolve({ status: { certificate: sign(caller) } }),
+      delete: (_: unknown, { name }: { name: string }, options?: { signal?: AbortSignal }) =>
+        Promise.resolve(options?.signal?.aborted !== true && stored.delete(name)),
+    } as unknown as KubeClient;
+    const result = await issueAgentCertificate({
+      kube,
+      rng: seededRng(1),
+      timeouts,
+      from: nodeId,
+      csrPem: request(`/O=${AGENTS_GROUP}/CN=${agentUser(nodeName(nodeId))}`),
+      expirationSeconds: 600,
+      signal: caller.signal,
+    }).catch((error: Error) => error.message);
+    return { result, remaining: stored.size };
+  }
+
+  it("polls less often on a slow node, and deletes the request", async () => {
+    const polledAt: number[] = [];
+    const sign = () => (polledAt.push(performance.now()) > 1 ? btoa("certificate") : undefined);
+    expect(await issue(new Timeouts(3), sign)).to.deep.equal({ result: "certificate", remaining: 0 });
+    expect(Math.max(...polledAt) - Math.min(...polledAt)).to.be.above(550);
+  });
+
+  it("deletes the request after the scaled timeout", async () => {
+    const { result, remaining } = await issue(new Timeouts(0.005), () => undefined);
+    expect(result).to.include("timed out after 0.1 s");
+    expect(remaining).to.equal(0);
+  });
+
+  it("deletes the request if the caller gives up", async () => {
+    const giveUp = (caller: AbortController) => void caller.abort(new Error("cancelled"));
+    expect(await issue(Timeouts.DEFAULT, giveUp)).to.deep.equal({ result: "cancelled", remaining: 0 });
   });
 });

@@ -1,5 +1,6 @@
 import type { AutopilotPlan } from "@cluster-os/election";
 import { expect } from "chai";
+import { Timeouts } from "@cluster-os/std";
 import { AutopilotPace } from "../../src/server/autopilot/pace.ts";
 
 describe("autopilot's pace", () => {
@@ -7,12 +8,22 @@ describe("autopilot's pace", () => {
   let pace: AutopilotPace;
 
   beforeEach(() => {
-    pace = new AutopilotPace();
+    pace = new AutopilotPace(Timeouts.DEFAULT);
     pace.skips(false, undefined, "same", 0);
   });
 
   it("lets a follower skip reconcile passes, for under ten seconds", () => {
     expect([62_000, 70_000].map((now) => pace.skips(false, last, "same", now))).to.deep.equal([true, false]);
+  });
+
+  it("skips passes for longer on a slow node", () => {
+    const slow = new AutopilotPace(new Timeouts(10));
+    slow.skips(false, undefined, "same", 0);
+    const idle = { ...last, at: 600_000 };
+    expect([680_000, 700_000].map((now) => slow.skips(false, idle, "same", now))).to.deep.equal([
+      true,
+      false,
+    ]);
   });
 
   it("lets the leader skip passes too", () => {

@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { DEFAULT_AUTOPILOT_POLICY } from "@cluster-os/election";
 import { generateIdentity, nodeName, type NodeId } from "@cluster-os/identity";
 import type { EtcdMemberStatus } from "@cluster-os/kubernetes";
-import { seededRng, silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { Autopilot } from "../../src/server/autopilot/autopilot.ts";
 import { outdatedNodes } from "../../src/server/outdated.ts";
 import { describeNodeEvent } from "../../src/server/node-events.ts";
@@ -46,50 +46,57 @@ class Fixture {
   /** The calls, in order. */
   readonly calls: string[] = [];
   readonly warnings: string[] = [];
-  readonly autopilot = new Autopilot({
-    policy: () => ({ ...DEFAULT_AUTOPILOT_POLICY, graceMs: 20_000 }),
-    hold: () => this.hold,
-    isZoneAware: () => this.heedsZones,
-    etcdMembers: () => Promise.resolve(this.#members()),
-    nodes: () =>
-      all.map((nodeId, at) => ({
-        nodeId,
-        rank: at + 1,
-        isAlive: !this.unresponsive.has(nodeId),
-        isFailed: this.unresponsive.has(nodeId),
-        isReady: true,
-        isRetiring: false,
-      })),
-    nodeIdOf: (name) => all.find((nodeId) => nodeName(nodeId) === name),
-    known: () => ({ epoch: this.known, servers: [a] }),
-    publish: ({ epoch }) => {
-      this.signed.push(epoch);
-      this.known = epoch;
-      return Promise.resolve();
-    },
-    removeDeadMember: ({ nodeName: name, memberId }) => {
-      this.calls.push("remove member");
-      const isListed = this.#members().some(({ id, healthy }) => id === memberId && !healthy);
-      if (isListed) this.removed.push(name);
-      return Promise.resolve(isListed);
-    },
-    onChange: (act) => {
-      this.reported.push(act);
-      return Promise.resolve();
-    },
-    record: (event) => {
-      this.recorded.set(auditSubject(event), event);
-      this.calls.push(`record ${event.kind}`);
-      if (event.kind === "removal") this.onRemovalRecorded();
-      return Promise.resolve();
-    },
-    clock: { now: () => this.now, wallTime: () => 1_700_000_000_000 + this.now },
-    logger: { ...silentLogger, warn: (message) => void this.warnings.push(message) },
-  });
+  readonly autopilot: Autopilot;
+  readonly #timeouts: Timeouts;
+
+  constructor(timeouts = Timeouts.DEFAULT) {
+    this.#timeouts = timeouts;
+    this.autopilot = new Autopilot({
+      timeouts,
+      policy: () => ({ ...DEFAULT_AUTOPILOT_POLICY, graceMs: 20_000 }),
+      hold: () => this.hold,
+      isZoneAware: () => this.heedsZones,
+      etcdMembers: () => Promise.resolve(this.#members()),
+      nodes: () =>
+        all.map((nodeId, at) => ({
+          nodeId,
+          rank: at + 1,
+          isAlive: !this.unresponsive.has(nodeId),
+          isFailed: this.unresponsive.has(nodeId),
+          isReady: true,
+          isRetiring: false,
+        })),
+      nodeIdOf: (name) => all.find((nodeId) => nodeName(nodeId) === name),
+      known: () => ({ epoch: this.known, servers: [a] }),
+      publish: ({ epoch }) => {
+        this.signed.push(epoch);
+        this.known = epoch;
+        return Promise.resolve();
+      },
+      removeDeadMember: ({ nodeName: name, memberId }) => {
+        this.calls.push("remove member");
+        const isListed = this.#members().some(({ id, healthy }) => id === memberId && !healthy);
+        if (isListed) this.removed.push(name);
+        return Promise.resolve(isListed);
+      },
+      onChange: (act) => {
+        this.reported.push(act);
+        return Promise.resolve();
+      },
+      record: (event) => {
+        this.recorded.set(auditSubject(event), event);
+        this.calls.push(`record ${event.kind}`);
+        if (event.kind === "removal") this.onRemovalRecorded();
+        return Promise.resolve();
+      },
+      clock: { now: () => this.now, wallTime: () => 1_700_000_000_000 + this.now },
+      logger: { ...silentLogger, warn: (message) => void this.warnings.push(message) },
+    });
+  }
 
   async run(seconds: number, isLeader = true): Promise<void> {
     for (let second = 0; second < seconds; second += 2) {
-      this.now += 2000;
+      this.now += this.#timeouts.ms(2000);
       await this.autopilot.round(this.#store(), isLeader, signal);
     }
   }
@@ -148,6 +155,14 @@ describe("autopilot on a server", () => {
     await fixture.run(60);
     expect(fixture.roles.epoch).to.equal(0);
     expect(fixture.autopilot.view?.plan.reason).to.equal("the control plane needs no changes");
+  });
+
+  it("removes a failed server even if the passes of a slow node are 40 s apart", async () => {
+    const fixture = new Fixture(new Timeouts(20));
+    await fixture.run(60);
+    fixture.unresponsive.add(c);
+    await fixture.run(60);
+    expect(fixture.roles.servers).not.to.include(c);
   });
 
   it("moves a server out of a zone that has the majority, unless zones are to be ignored", async () => {

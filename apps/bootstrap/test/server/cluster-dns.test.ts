@@ -1,6 +1,6 @@
 import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { FakeApiServer } from "@cluster-os/kube/testing";
-import { seededRng, silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { ClusterDns } from "../../src/server/cluster-dns.ts";
@@ -27,7 +27,7 @@ describe("the cluster's DNS", () => {
       nameservers: () => Promise.resolve(nameservers[self] ?? []),
       servers: () => ["n-a", "n-b"],
       nodes: () => [{ nodeName: "n-a", address: "10.86.0.1" }],
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
       logger: silentLogger,
     });
   const settle = async () => {

@@ -3,7 +3,7 @@ import { MERGER_FROZEN_LABEL, MERGER_OBJECT, ABANDONED_ANNOTATION, NAMESPACE } f
 import type { OtherCluster } from "@cluster-os/formation";
 import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { FakeApiServer, NO_FAULTS } from "@cluster-os/kube/testing";
-import { seededRng, silentLogger, type Clock } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts, type Clock } from "@cluster-os/std";
 import { expect } from "chai";
 import { MergeController, type MergeStatus } from "../../src/server/merge/controller.ts";
 import { MergeStateObject } from "../../src/server/merge/object.ts";
@@ -61,7 +61,7 @@ class SimulatedCluster implements AsyncDisposable {
         return use;
       },
       onStatus: (result) => Promise.resolve(void this.results.push(result.kind)),
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
       clock: this.#clock,
       rng: seededRng(this.results.length + 7),
       logger: silentLogger,

@@ -3,7 +3,7 @@ import { generateIdentity, nodeName, type NodeId } from "@cluster-os/identity";
 import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { FakeApiServer } from "@cluster-os/kube/testing";
 import { LABELS_OF_SERVERS } from "@cluster-os/kubernetes";
-import { seededRng, silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { Registration } from "../../src/kubernetes/registration.ts";
 import { CLUSTER_NODES, createOnce } from "../../src/server/kube.ts";
@@ -43,7 +43,7 @@ describe("a missing Kubernetes Node", () => {
       readyServers: () => servers,
       serverLabels: LABELS_OF_SERVERS,
       askToRegister: () => Promise.resolve(void (requests += 1)),
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
       logger: silentLogger,
     });
   });

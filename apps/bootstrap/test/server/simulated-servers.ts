@@ -21,7 +21,7 @@ import {
 import { RESOURCES, type AnyObject, type Connection } from "@cluster-os/kube";
 import type { Distribution } from "@cluster-os/kubernetes";
 import type { Member } from "@cluster-os/membership";
-import { seededRng, silentLogger, type Logger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts, type Logger } from "@cluster-os/std";
 import { ClusterSettings } from "../../src/cluster-settings.ts";
 import { autopilotNodes } from "../../src/kubernetes/observe.ts";
 import { autopilotPolicy } from "../../src/server/autopilot/policy.ts";
@@ -164,9 +164,9 @@ export class SimulatedServers implements AsyncDisposable {
       },
       settings,
       otherClusters: { discovered: () => [], announce: noop, dissolve: noop },
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
       autopilot: {
-        policy: () => autopilotPolicy(settings.current, 1),
+        policy: () => autopilotPolicy(settings.current, Timeouts.DEFAULT),
         isZoneAware: () => true,
         etcdMembers: () =>
           Promise.resolve(

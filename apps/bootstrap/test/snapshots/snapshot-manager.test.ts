@@ -10,7 +10,7 @@ import {
   generateSigningKey,
   type NodeId,
 } from "@cluster-os/identity";
-import { describeError, seededRng, silentLogger } from "@cluster-os/std";
+import { describeError, seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { PeerApiError } from "../../src/peer-api/protocol.ts";
@@ -83,7 +83,7 @@ describe("snapshots across nodes", () => {
     return new SnapshotManager({
       self: nodeId,
       directory: join(directory, nameOf(nodeId)),
-      config: {},
+      timeouts: Timeouts.DEFAULT,
       clusterSettings: { current: CLUSTER_CONFIGURATION_DEFAULTS },
       view,
       distribution: { snapshot: () => Promise.reject(new Error("etcd is lost")) },
@@ -120,10 +120,10 @@ describe("snapshots across nodes", () => {
     await take(third, "a copy");
     unresponsive = third;
     managers.delete(fourth);
-    const patience = new AbortController();
-    const found = sources(patience.signal);
+    const deadline = new AbortController();
+    const found = sources(deadline.signal);
     await waitFor(() => requests.length === 3, { what: "all requests", timeoutMs: 8000, everyMs: 1 });
-    patience.abort();
+    deadline.abort();
     expect(await found).to.deep.equal([{ name: NAME, takenAt: NOW, holders: ["n-2"] }]);
   });
 

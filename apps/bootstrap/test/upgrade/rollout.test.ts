@@ -1,7 +1,7 @@
 import type { AuditEvent } from "@cluster-os/admission";
 import type { UpgradeOrder, UpgradeProgress } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { Rollout, type ClusterNode } from "../../src/upgrade/rollout.ts";
 import type { StoredUpgrade } from "../../src/upgrade/upgrade-object.ts";
@@ -47,7 +47,7 @@ describe("the leader of a Kubernetes upgrade", () => {
         return respond?.(to.name) ?? Promise.resolve(execute(to.rank, part));
       },
       record: async (event) => void recorded.push(event),
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
       clock: { now: () => now, wallTime: () => now },
       logger: silentLogger,
     });

@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
+import { Timeouts } from "@cluster-os/std";
 import { parseTable, renderRemoval, renderReplacement } from "../nft-json.ts";
 import { TABLE, type Ruleset, type Table } from "../ruleset.ts";
 
@@ -25,15 +26,18 @@ export interface NftablesOptions {
   readonly table?: Table;
   /** The ip-netns(8) namespace to use. Default: this process's own. */
   readonly namespace?: string;
+  readonly timeouts?: Timeouts;
 }
 
 /** A FirewallDriver that runs `nft`. */
 export class Nftables implements FirewallDriver {
   readonly #table: Table;
   readonly #prefix: readonly string[];
+  readonly #timeouts: Timeouts;
 
   constructor(options: NftablesOptions = {}) {
     this.#table = options.table ?? TABLE;
+    this.#timeouts = options.timeouts ?? Timeouts.DEFAULT;
     this.#prefix = options.namespace === undefined ? [] : ["ip", "netns", "exec", options.namespace];
   }
 
@@ -74,7 +78,7 @@ export class Nftables implements FirewallDriver {
     return execa(command, commandArgs, {
       reject: false,
       stdin: "ignore",
-      timeout: 10_000,
+      timeout: this.#timeouts.ms(10_000),
       env: { LC_ALL: "C" },
     });
   }

@@ -1,5 +1,6 @@
 import { glob, readFile } from "node:fs/promises";
 import { execa } from "execa";
+import { Timeouts } from "@cluster-os/std";
 import type { SshFacts } from "../ssh-ports.ts";
 
 const SSHD = "/usr/sbin/sshd";
@@ -10,12 +11,12 @@ const TCP_LISTEN = "0A";
 const CACHE_MS = 3_600_000;
 
 /** Queries sshd, its configuration files, systemd and the kernel for SSH's ports. A source that fails is omitted. */
-export async function readSshFacts(): Promise<SshFacts> {
+export async function readSshFacts(timeouts = Timeouts.DEFAULT): Promise<SshFacts> {
   const [effective, configuration, sockets, waiting] = await Promise.all([
-    outputOf(SSHD, "-T"),
+    outputOf(timeouts, SSHD, "-T"),
     readFiles(),
-    outputOf("systemctl", "show", "--property=Listen", ...SOCKETS),
-    outputOf("ss", "-Hltnpe"),
+    outputOf(timeouts, "systemctl", "show", "--property=Listen", ...SOCKETS),
+    outputOf(timeouts, "ss", "-Hltnpe"),
   ]);
   return { effective, configuration, sockets, waiting };
 }
@@ -26,13 +27,13 @@ export async function readSshFacts(): Promise<SshFacts> {
  */
 export function cachedSshFacts(
   clock: { now(): number },
-  { read = readSshFacts, fingerprint = readFingerprint } = {},
+  { timeouts = Timeouts.DEFAULT, read = readSshFacts, fingerprint = readFingerprint } = {},
 ): () => Promise<SshFacts> {
   let cached: { readonly key: string; readonly at: number; readonly facts: SshFacts } | undefined;
   return async () => {
     const key = await fingerprint();
     if (cached?.key === key && clock.now() - cached.at < CACHE_MS) return cached.facts;
-    const facts = await read();
+    const facts = await read(timeouts);
     // Without `ss`'s response, a port on which sshd still listens could be missing.
     cached = facts.waiting === undefined ? undefined : { key, at: clock.now(), facts };
     return facts;
@@ -49,8 +50,16 @@ async function readFingerprint(): Promise<string> {
   return [await readFiles(), ...listeners.sort()].join("\n");
 }
 
-async function outputOf(command: string, ...args: readonly string[]): Promise<string | undefined> {
-  const { stdout, exitCode } = await execa(command, args, { reject: false, stdin: "ignore", timeout: 5_000 });
+async function outputOf(
+  timeouts: Timeouts,
+  command: string,
+  ...args: readonly string[]
+): Promise<string | undefined> {
+  const { stdout, exitCode } = await execa(command, args, {
+    reject: false,
+    stdin: "ignore",
+    timeout: timeouts.ms(5_000),
+  });
   return exitCode === 0 ? stdout : undefined;
 }
 

@@ -10,6 +10,7 @@ import {
 import { KubernetesError } from "../errors.ts";
 import { PATHS } from "../settings.ts";
 import type { Host } from "./host/host.ts";
+import { timeoutsOf } from "./host/timeouts.ts";
 
 const TIMEOUT_MS = 10_000;
 
@@ -47,7 +48,7 @@ export async function openAdminClient(host: Host): Promise<KubeClient> {
       return Object.assign(Readable.from([Buffer.from(response.body)]), head);
     },
   };
-  return new KubeClient({ server: url }, { transport, timeoutMs: TIMEOUT_MS * host.patience });
+  return new KubeClient({ server: url }, { transport, timeoutMs: timeoutsOf(host).ms(TIMEOUT_MS) });
 }
 
 /** Applies a rendered object with server-side apply. */

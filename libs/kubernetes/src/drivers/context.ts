@@ -4,6 +4,7 @@ import { PATHS } from "../settings.ts";
 import type { Balancer } from "./balancer/balancer.ts";
 import type { Host } from "./host/host.ts";
 import { lastError } from "./host/programs.ts";
+import { timeoutsOf } from "./host/timeouts.ts";
 
 /** The dependencies of all driver operations. */
 export interface Context {
@@ -66,7 +67,10 @@ export async function kubeadm(
   );
   logger.debug("kubeadm exited", { act: operation, exitCode, ms: Math.round(clock.now() - startedAt) });
   if (exitCode === 0) return;
-  const how = exitCode === undefined ? `was stopped after ${timeoutMs / 1000} s` : `failed (${exitCode})`;
+  const how =
+    exitCode === undefined
+      ? `was stopped after ${timeoutsOf(host).ms(timeoutMs) / 1000} s`
+      : `failed (${exitCode})`;
   const errorLine = lastError((await host.readFile(logPath)) ?? "");
   throw new KubernetesError(`kubeadm ${how} at ${operation}: ${errorLine} (full log: ${logPath})`);
 }

@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import { serverArguments, type BalancedServer } from "../render/haproxy.ts";
 
 /** A server in a running HAProxy. */
@@ -35,7 +36,7 @@ export function parseServersState(response: string): readonly RunningServer[] {
 export function planServers(
   running: readonly RunningServer[],
   wanted: readonly BalancedServer[],
-  patience = 1,
+  timeouts = Timeouts.DEFAULT,
 ): readonly string[] | undefined {
   const known = new Map(running.map((server) => [idOf(server), server]));
   if (wanted.some((server) => (known.get(idOf(server)) ?? server).address !== server.address))
@@ -44,7 +45,7 @@ export function planServers(
     const id = idOf(server);
     const isEnabled = known.get(id)?.isDisabled === false;
     if (isEnabled) return [];
-    const added = [`add server ${id} ${serverArguments(server, patience)}`, `enable health ${id}`];
+    const added = [`add server ${id} ${serverArguments(server, timeouts)}`, `enable health ${id}`];
     // HAProxy assumes that a new server is up. One that was never checked must pass a health check first.
     const wasChecked = running.some(({ name, isDisabled: isOut }) => name === server.name && !isOut);
     return [

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { Timeouts } from "@cluster-os/std";
 import type { BasePlacement, ServerAddress } from "../distribution.ts";
 import { ETCD_QUOTA_BYTES, etcdOptions, PATHS } from "../settings.ts";
 
@@ -91,7 +92,7 @@ export function initialCluster(
 export function etcdArguments(
   placement: Pick<BasePlacement, "nodeName" | "meshAddress">,
   cluster: string,
-  patience = 1,
+  timeouts = Timeouts.DEFAULT,
 ): readonly string[] {
   const peer = peerUrl(placement.meshAddress);
   const options = {
@@ -111,7 +112,7 @@ export function etcdArguments(
     "peer-key-file": `${PATHS.etcdPki}/peer.key`,
     "peer-trusted-ca-file": `${PATHS.etcdPki}/ca.crt`,
     "peer-client-cert-auth": "true",
-    ...etcdOptions(patience),
+    ...etcdOptions(timeouts),
   };
   return Object.entries(options).map(([name, value]) => `--${name}=${value}`);
 }

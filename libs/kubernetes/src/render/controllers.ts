@@ -1,5 +1,7 @@
 /** Arguments of the API server, the controller manager and the scheduler, shared by both distributions. */
 
+import type { Timeouts } from "@cluster-os/std";
+
 /**
  * How long a pod without its own toleration stays on an unreachable or not-ready node, in seconds. A node is marked unreachable
  * 10 to 25 s after its last heartbeat (kubelets send one every 10 s; the controller checks every 5 s and allows 20 s). With the
@@ -8,8 +10,8 @@
 const POD_TOLERATION_S = 20;
 
 /** Returns the API server's arguments. On slow nodes it scales the 2 s etcd check timeouts, so that a slow etcd passes. */
-export function apiServerArgs(patience: number): Readonly<Record<string, string>> {
-  const toleration = String(POD_TOLERATION_S * patience);
+export function apiServerArgs(timeouts: Timeouts): Readonly<Record<string, string>> {
+  const toleration = String(timeouts.seconds(POD_TOLERATION_S));
   const common = {
     "default-not-ready-toleration-seconds": toleration,
     "default-unreachable-toleration-seconds": toleration,
@@ -17,24 +19,24 @@ export function apiServerArgs(patience: number): Readonly<Record<string, string>
     "feature-gates": "MutatingAdmissionPolicy=true",
     "runtime-config": "admissionregistration.k8s.io/v1beta1=true",
   };
-  if (patience === 1) return common;
+  if (timeouts.scale === 1) return common;
   return {
     ...common,
-    "etcd-healthcheck-timeout": duration(2 * patience),
-    "etcd-readycheck-timeout": duration(2 * patience),
+    "etcd-healthcheck-timeout": duration(timeouts.seconds(2)),
+    "etcd-readycheck-timeout": duration(timeouts.seconds(2)),
   };
 }
 
-export function controllerManagerArgs(patience: number): Readonly<Record<string, string>> {
+export function controllerManagerArgs(timeouts: Timeouts): Readonly<Record<string, string>> {
   return {
     // A node's pod network follows from its index; bootstrap writes it to the Node.
     "allocate-node-cidrs": "false",
-    "node-monitor-grace-period": duration(20 * patience),
+    "node-monitor-grace-period": duration(timeouts.seconds(20)),
     // It sends three requests per controller at startup. At the default 20 per second that takes five seconds, during which no
     // node gets a certificate.
     "kube-api-qps": "200",
     "kube-api-burst": "300",
-    ...leaderElectionArgs(patience),
+    ...leaderElectionArgs(timeouts),
   };
 }
 
@@ -42,11 +44,11 @@ export function controllerManagerArgs(patience: number): Readonly<Record<string,
  * Every candidate polls the Lease once per retry period, and the leader writes it as often. A lease that is one second shorter than
  * the default makes up for the time that a candidate needs to notice its expiry.
  */
-export function leaderElectionArgs(patience: number): Readonly<Record<string, string>> {
+export function leaderElectionArgs(timeouts: Timeouts): Readonly<Record<string, string>> {
   return {
-    "leader-elect-lease-duration": duration(14 * patience),
-    "leader-elect-renew-deadline": duration(10 * patience),
-    "leader-elect-retry-period": duration(2 * patience),
+    "leader-elect-lease-duration": duration(timeouts.seconds(14)),
+    "leader-elect-renew-deadline": duration(timeouts.seconds(10)),
+    "leader-elect-retry-period": duration(timeouts.seconds(2)),
   };
 }
 

@@ -1,4 +1,4 @@
-import { compareText } from "@cluster-os/std";
+import { compareText, Timeouts } from "@cluster-os/std";
 import type { BalancerPlacement, ServerAddress } from "../distribution.ts";
 import { API_SERVER_PORT, BALANCER_PORT, PATHS } from "../settings.ts";
 
@@ -37,9 +37,9 @@ const CONNECT_MS = 1000;
 const CHECK_TLS = "check-ssl verify none ssl-max-ver TLSv1.2";
 
 /** What follows a server's name in haproxy's configuration, and in its command "add server". */
-export function serverArguments({ backend, address }: BalancedServer, patience = 1): string {
+export function serverArguments({ backend, address }: BalancedServer, timeouts = Timeouts.DEFAULT): string {
   const { every, again } = CHECKS_MS[backend];
-  const times = `inter ${time(every, patience)} fastinter ${time(again, patience)} downinter ${time(500, patience)}`;
+  const times = `inter ${time(every, timeouts)} fastinter ${time(again, timeouts)} downinter ${time(500, timeouts)}`;
   const whenDown = backend === "alone" ? "" : " on-marked-down shutdown-sessions";
   return `${address}:${API_SERVER_PORT} check ${CHECK_TLS} ${times} fall 2 rise 1${whenDown}`;
 }
@@ -51,11 +51,11 @@ export function serverArguments({ backend, address }: BalancedServer, patience =
  */
 export function renderBalancer(
   { servers, meshAddress, podNetwork }: BalancerPlacement,
-  patience = 1,
+  timeouts = Timeouts.DEFAULT,
 ): string {
   const fastKeepAlive = `    # Its connections go on when it is one of several, and it is not looked at here any more: its kernel has to answer.
-    srvtcpka-idle ${time(3000, patience)}
-    srvtcpka-intvl ${time(1000, patience)}
+    srvtcpka-idle ${time(3000, timeouts)}
+    srvtcpka-intvl ${time(1000, timeouts)}
     srvtcpka-cnt 3
 `;
   const backend = (name: BalancedServer["backend"], readyz: string, keepAlive = ""): string => `
@@ -64,10 +64,10 @@ backend ${name}
 ${keepAlive}    # Readiness, not just an open port: a server that starts or stops is not asked.
     option httpchk GET ${readyz}
     http-check expect status 200
-    timeout check ${time(CHECKS_MS[name].answer, patience)}
+    timeout check ${time(CHECKS_MS[name].answer, timeouts)}
 ${balancedServers(servers)
   .filter((server) => server.backend === name)
-  .map((server) => `    server ${server.name} ${serverArguments(server, patience)}\n`)
+  .map((server) => `    server ${server.name} ${serverArguments(server, timeouts)}\n`)
   .join("")}`;
   return `# Rendered by cluster-os-bootstrap from the cluster's membership. Changes are overwritten.
 global
@@ -91,7 +91,7 @@ defaults
     mode tcp
     log global
     option dontlog-normal
-    timeout connect ${time(CONNECT_MS, patience)}
+    timeout connect ${time(CONNECT_MS, timeouts)}
     # Watches and terminals are silent for long; their clients send keep-alives where it matters.
     timeout client 1h
     timeout server 1h
@@ -101,8 +101,8 @@ defaults
     # A machine that vanished sends no reset: its connections are dropped here, or clients would hang on them. By its
     # checks where there are other servers; in any case by its kernel, which answers however slow the rest is.
     option srvtcpka
-    srvtcpka-idle ${time(10_000, patience)}
-    srvtcpka-intvl ${time(5000, patience)}
+    srvtcpka-idle ${time(10_000, timeouts)}
+    srvtcpka-intvl ${time(5000, timeouts)}
     srvtcpka-cnt 3
 
 frontend api
@@ -121,8 +121,8 @@ frontend pods
 ${backend("alone", "/readyz?exclude=etcd&exclude=etcd-readiness", fastKeepAlive)}${backend("several", "/readyz")}`;
 }
 
-function time(ms: number, patience: number): string {
-  return `${Math.round(ms * patience)}ms`;
+function time(ms: number, timeouts: Timeouts): string {
+  return `${timeouts.ms(ms)}ms`;
 }
 
 /** Returns a configuration without its server lines. A change to the remainder needs a reload. */
@@ -142,10 +142,10 @@ export function withoutServers(configuration: string): string {
  * - Send no new connections to a server that completes the handshake and then hangs, as it does with a stalled disk. A shorter
  *   check timeout would instead close all connections to all servers whenever etcd is slow.
  */
-export function renderBalancerScript(patience = 1): string {
+export function renderBalancerScript(timeouts = Timeouts.DEFAULT): string {
   return `-- Rendered by cluster-os-bootstrap. Changes are overwritten.
 local LOOK_MS = 250
-local LATE_MS = ${Math.round(CHECKS_MS.several.late * patience)}
+local LATE_MS = ${timeouts.ms(CHECKS_MS.several.late)}
 -- Longer than an earlier worker lives after a reload: "hard-stop-after".
 local ALONE_AFTER_MS = 4000
 

@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import type { BasePlacement } from "../distribution.ts";
 import { K3S, K3S_ETCD_HTTP_PORT } from "../k3s-settings.ts";
 import type { HostFacts } from "../host-facts.ts";
@@ -13,9 +14,13 @@ export type ServerStart = "found" | "join";
 /**
  * Renders the k3s configuration of a server (docs.k3s.io/cli/server). With "found", k3s initializes a cluster if it has no data.
  * The server must switch to "join" afterwards, or it would create a second cluster after losing its data (k3s-io/k3s issue
- * 13623). `patience` is the timeout scale.
+ * 13623).
  */
-export function renderServerConfig(placement: BasePlacement, start: ServerStart, patience = 1): string {
+export function renderServerConfig(
+  placement: BasePlacement,
+  start: ServerStart,
+  timeouts = Timeouts.DEFAULT,
+): string {
   const { addressPlan, meshAddress } = placement;
   return yamlDocuments({
     ...(start === "found" ? { "cluster-init": true } : { server: API_URL }),
@@ -43,12 +48,12 @@ export function renderServerConfig(placement: BasePlacement, start: ServerStart,
     "write-kubeconfig-mode": "0600",
     // Balancers probe each server's readiness without credentials. The default RBAC rules allow anonymous users only the version
     // and health endpoints.
-    "kube-apiserver-arg": ["anonymous-auth=true", ...args(apiServerArgs(patience))],
-    "kube-controller-manager-arg": args(controllerManagerArgs(patience)),
-    "kube-scheduler-arg": args(leaderElectionArgs(patience)),
-    "kube-cloud-controller-manager-arg": args(leaderElectionArgs(patience)),
+    "kube-apiserver-arg": ["anonymous-auth=true", ...args(apiServerArgs(timeouts))],
+    "kube-controller-manager-arg": args(controllerManagerArgs(timeouts)),
+    "kube-scheduler-arg": args(leaderElectionArgs(timeouts)),
+    "kube-cloud-controller-manager-arg": args(leaderElectionArgs(timeouts)),
     "etcd-arg": args({
-      ...etcdOptions(patience),
+      ...etcdOptions(timeouts),
       // The driver queries and changes members over HTTP. That needs a client certificate from etcd's CA, which servers have.
       "enable-grpc-gateway": "true",
       "listen-client-http-urls": `https://${meshAddress}:${K3S_ETCD_HTTP_PORT}`,
@@ -93,13 +98,13 @@ function nodeConfig(placement: BasePlacement): Readonly<Record<string, unknown>>
 export function renderKubeletDropIn(
   placement: BasePlacement,
   facts: HostFacts,
-  patience = 1,
+  timeouts = Timeouts.DEFAULT,
   previous?: string,
 ): string {
   // A node whose previous file has no graceful shutdown keeps it off: with it, a reboot terminates pods without a controller.
   const isGraceful = !facts.isContainer && (previous?.includes("shutdownGracePeriod") ?? true);
   return yamlDocuments({
-    ...kubeletSettings(patience),
+    ...kubeletSettings(timeouts),
     ...(isGraceful && GRACEFUL_SHUTDOWN),
     address: placement.meshAddress,
     ...(facts.cgroupVersion === 1 && { failCgroupV1: false }),

@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import type { KubeadmServerCredentials } from "../credentials.ts";
 import type { NetworkPlan, BasePlacement } from "../distribution.ts";
 import { CA_LIFE_MS, CERTIFICATE_LIFE_MS } from "../plan/certificates.ts";
@@ -21,14 +22,14 @@ export const KUBEADM_API = "kubeadm.k8s.io/v1beta4";
 
 /**
  * Renders the configuration of `kubeadm init`. `version` is the Kubernetes version, for example "v1.34.4". `token` only stops
- * kubeadm from generating one that lasts a day. It expires before init finishes, and each join gets its own token. `patience` is
- * the cluster-wide timeout scale.
+ * kubeadm from generating one that lasts a day. It expires before init finishes, and each join gets its own token. `timeouts` apply
+ * to the whole cluster.
  */
 export function renderInitConfiguration(
   version: string,
   placement: BasePlacement,
   token: string,
-  patience = 1,
+  timeouts = Timeouts.DEFAULT,
   certificateLifeMs = CERTIFICATE_LIFE_MS,
 ): string {
   return yamlDocuments(
@@ -46,12 +47,12 @@ export function renderInitConfiguration(
       localAPIEndpoint: localApiEndpoint(placement),
       // The cluster DNS has its own manifests, the join command is unused, and the kubelet is finalized earlier.
       skipPhases: ["addon/coredns", "show-join-command", "kubelet-finalize"],
-      nodeRegistration: nodeRegistration(placement, patience),
+      nodeRegistration: nodeRegistration(placement, timeouts),
       patches: { directory: PATHS.patches },
-      timeouts: timeouts(patience),
+      timeouts: kubeadmTimeouts(timeouts),
     },
-    { ...clusterConfiguration(version, placement.addressPlan, patience), ...validity(certificateLifeMs) },
-    kubeletConfiguration(placement.addressPlan, patience),
+    { ...clusterConfiguration(version, placement.addressPlan, timeouts), ...validity(certificateLifeMs) },
+    kubeletConfiguration(placement.addressPlan, timeouts),
     kubeProxyConfiguration(placement.addressPlan),
   );
 }
@@ -62,7 +63,7 @@ export function renderJoinConfiguration(
   token: string,
   discoveryPath: string,
   server?: KubeadmServerCredentials,
-  patience = 1,
+  timeouts = Timeouts.DEFAULT,
 ): string {
   return yamlDocuments({
     apiVersion: KUBEADM_API,
@@ -70,9 +71,9 @@ export function renderJoinConfiguration(
     // Use file discovery instead of token discovery. The CA came with the encrypted credentials, so the join needs no lookup and
     // does not wait for a new token's signature to appear in the cluster-info ConfigMap.
     discovery: { file: { kubeConfigPath: discoveryPath }, tlsBootstrapToken: token },
-    nodeRegistration: nodeRegistration(placement, patience),
+    nodeRegistration: nodeRegistration(placement, timeouts),
     patches: { directory: PATHS.patches },
-    timeouts: timeouts(patience),
+    timeouts: kubeadmTimeouts(timeouts),
     ...(server && {
       controlPlane: { localAPIEndpoint: localApiEndpoint(placement), certificateKey: server.certificateKey },
     }),
@@ -105,7 +106,7 @@ export function renderEtcdConfiguration(
   version: string,
   placement: BasePlacement,
   cluster: string,
-  patience = 1,
+  timeouts = Timeouts.DEFAULT,
 ): string {
   return yamlDocuments(
     {
@@ -115,7 +116,7 @@ export function renderEtcdConfiguration(
       nodeRegistration: nodeRegistration(placement),
       patches: { directory: PATHS.patches },
     },
-    clusterConfiguration(version, placement.addressPlan, patience, {
+    clusterConfiguration(version, placement.addressPlan, timeouts, {
       "initial-cluster": cluster,
       "initial-cluster-state": "existing",
     }),
@@ -161,9 +162,12 @@ const TIMEOUTS_S = {
 };
 
 /** Returns kubeadm's timeouts and those in `more` (in seconds), multiplied by the timeout scale. */
-export function timeouts(patience: number, more: Readonly<Record<string, number>> = {}): object {
+export function kubeadmTimeouts(timeouts: Timeouts, more: Readonly<Record<string, number>> = {}): object {
   return Object.fromEntries(
-    Object.entries({ ...TIMEOUTS_S, ...more }).map(([name, seconds]) => [name, duration(seconds * patience)]),
+    Object.entries({ ...TIMEOUTS_S, ...more }).map(([name, seconds]) => [
+      name,
+      duration(timeouts.seconds(seconds)),
+    ]),
   );
 }
 
@@ -174,7 +178,7 @@ function localApiEndpoint(placement: BasePlacement): object {
 /** cAdvisor's default interval for reading container usage, in seconds. This is most of an idle kubelet's work. */
 const HOUSEKEEPING_S = 10;
 
-function nodeRegistration(placement: BasePlacement, patience = 1): object {
+function nodeRegistration(placement: BasePlacement, timeouts = Timeouts.DEFAULT): object {
   return {
     name: placement.nodeName,
     criSocket: CRI_SOCKET,
@@ -186,7 +190,7 @@ function nodeRegistration(placement: BasePlacement, patience = 1): object {
     kubeletExtraArgs: args({
       "node-ip": placement.meshAddress,
       "node-labels": `cluster-os.dev/index=${placement.index}`,
-      ...(patience > 1 && { "housekeeping-interval": duration(HOUSEKEEPING_S * patience) }),
+      ...(timeouts.scale > 1 && { "housekeeping-interval": duration(timeouts.seconds(HOUSEKEEPING_S)) }),
     }),
   };
 }
@@ -195,7 +199,7 @@ function nodeRegistration(placement: BasePlacement, patience = 1): object {
 function clusterConfiguration(
   version: string,
   plan: NetworkPlan,
-  patience = 1,
+  timeouts = Timeouts.DEFAULT,
   etcdArgs: Readonly<Record<string, string>> = {},
 ): object {
   return {
@@ -210,24 +214,24 @@ function clusterConfiguration(
     featureGates: featureGates(version),
     networking: { podSubnet: plan.pods, serviceSubnet: plan.services, dnsDomain: CLUSTER_DOMAIN },
     apiServer: {
-      extraArgs: args({ "encryption-provider-config": PATHS.secretsEncryption, ...apiServerArgs(patience) }),
+      extraArgs: args({ "encryption-provider-config": PATHS.secretsEncryption, ...apiServerArgs(timeouts) }),
     },
     controllerManager: {
-      extraArgs: args(controllerManagerArgs(patience)),
+      extraArgs: args(controllerManagerArgs(timeouts)),
     },
-    scheduler: { extraArgs: args(leaderElectionArgs(patience)) },
+    scheduler: { extraArgs: args(leaderElectionArgs(timeouts)) },
     etcd: {
       local: {
         dataDir: PATHS.etcdFolder,
-        extraArgs: args({ ...etcdOptions(patience), ...etcdArgs }),
+        extraArgs: args({ ...etcdOptions(timeouts), ...etcdArgs }),
       },
     },
   };
 }
 
-function kubeletConfiguration(plan: NetworkPlan, patience: number): object {
+function kubeletConfiguration(plan: NetworkPlan, timeouts: Timeouts): object {
   return {
-    ...kubeletSettings(patience),
+    ...kubeletSettings(timeouts),
     ...GRACEFUL_SHUTDOWN,
     cgroupDriver: "systemd",
     clusterDNS: [dnsAddress(plan)],

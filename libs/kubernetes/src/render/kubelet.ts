@@ -1,3 +1,4 @@
+import type { Timeouts } from "@cluster-os/std";
 import { duration } from "./controllers.ts";
 
 /**
@@ -15,17 +16,17 @@ export const IMMEDIATE_SHUTDOWN = {
   shutdownGracePeriodCriticalPods: "0s",
 } as const;
 
-/** The kubelet's settings with kubeadm and with k3s. `patience` is the node's `timeoutScale`. */
-export function kubeletSettings(patience: number): Readonly<Record<string, unknown>> {
+/** The kubelet's settings with kubeadm and with k3s. */
+export function kubeletSettings(timeouts: Timeouts): Readonly<Record<string, unknown>> {
   return {
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",
     failSwapOn: false,
     // A dead node is detected within 20 s, after four missed heartbeats.
-    nodeStatusUpdateFrequency: duration(4 * patience),
-    nodeLeaseDurationSeconds: Math.round(20 * patience),
+    nodeStatusUpdateFrequency: duration(timeouts.seconds(4)),
+    nodeLeaseDurationSeconds: timeouts.seconds(20),
     // A container that starts more slowly than this is deleted and started again, which adds to the load. The default is 2 minutes.
-    ...(patience > 1 && { runtimeRequestTimeout: duration(120 * patience) }),
+    ...(timeouts.scale > 1 && { runtimeRequestTimeout: duration(timeouts.seconds(120)) }),
     // Absolute sizes, because a tenth of a large disk is not a shortage. Named images are pinned and never deleted.
     evictionHard: {
       "memory.available": "100Mi",

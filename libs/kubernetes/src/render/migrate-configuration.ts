@@ -1,5 +1,6 @@
 import { parse, stringify } from "yaml";
 import { z } from "zod";
+import type { Timeouts } from "@cluster-os/std";
 import { apiServerArgs } from "./controllers.ts";
 import { withoutLockedGates } from "./feature-gates.ts";
 
@@ -14,12 +15,12 @@ const WithArgs = z.looseObject({
 export function migratedConfiguration(
   configuration: string,
   version: string,
-  patience: number,
+  timeouts: Timeouts,
 ): string | undefined {
   const unlocked = withoutLockedGates(configuration, version);
   const { apiServer = {}, ...rest } = WithArgs.parse(parse(unlocked ?? configuration));
   const { extraArgs = [] } = apiServer;
-  const missing = Object.entries(apiServerArgs(patience))
+  const missing = Object.entries(apiServerArgs(timeouts))
     .filter(([name]) => !extraArgs.some((known) => known.name === name))
     .map(([name, value]) => ({ name, value }));
   if (missing.length === 0) return unlocked;

@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import type { BasePlacement } from "../distribution.ts";
 import type { HostFacts } from "../host-facts.ts";
 import { IMMEDIATE_SHUTDOWN } from "./kubelet.ts";
@@ -9,7 +10,7 @@ import { IMMEDIATE_SHUTDOWN } from "./kubelet.ts";
 export function renderPatches(
   placement: BasePlacement,
   facts: HostFacts,
-  patience = 1,
+  timeouts = Timeouts.DEFAULT,
   requestsMemory = true,
 ): Readonly<Record<string, string>> {
   return {
@@ -25,7 +26,7 @@ export function renderPatches(
       ...(!facts.hasResolvConf && { resolvConf: "" }),
       ...(facts.isContainer && IMMEDIATE_SHUTDOWN),
     }),
-    ...renderStaticPods(patience, requestsMemory),
+    ...renderStaticPods(timeouts, requestsMemory),
   };
 }
 
@@ -60,6 +61,8 @@ const MEMORY: Readonly<Record<Component, string>> = {
 
 /** The API server is the largest process of a node. By default, Go lets its heap grow to twice the live data. */
 const API_SERVER_GC = { name: "GOGC", value: "50" } as const;
+/** From this timeout scale on, a node cannot spare the CPU time that more frequent garbage collection costs. */
+const SLOW_SCALE = 5;
 
 /** The patch that shows whether a node's static pods request memory. */
 export const API_SERVER_PATCH = "kube-apiserver1+strategic.json";
@@ -75,15 +78,15 @@ export function shouldRequestMemory(patch: string | undefined, reservation: stri
   );
 }
 
-function renderStaticPods(patience: number, requestsMemory: boolean): Readonly<Record<string, string>> {
+function renderStaticPods(timeouts: Timeouts, requestsMemory: boolean): Readonly<Record<string, string>> {
   const components = Object.keys(PROBES) as readonly Component[];
   return Object.fromEntries(
     components.map((name) => {
       const container = {
         name,
         resources: { requests: { cpu: CPU[name], ...(requestsMemory && { memory: MEMORY[name] }) } },
-        ...(name === "kube-apiserver" && { env: [API_SERVER_GC] }),
-        ...probes(name, patience),
+        ...(name === "kube-apiserver" && timeouts.scale < SLOW_SCALE && { env: [API_SERVER_GC] }),
+        ...probes(name, timeouts),
       };
       return [`${name}1+strategic.json`, json({ spec: { containers: [container] } })];
     }),
@@ -97,13 +100,13 @@ const LIVENESS_PERIOD_S = 10;
 const READINESS_PERIOD_S = 15;
 
 /** Scales the probes, because on a slow node an API server that misses them while it starts is restarted forever. */
-function probes(component: Component, patience: number): object {
+function probes(component: Component, timeouts: Timeouts): object {
   const periods = {
-    livenessProbe: { periodSeconds: Math.round(LIVENESS_PERIOD_S * patience) },
+    livenessProbe: { periodSeconds: timeouts.seconds(LIVENESS_PERIOD_S) },
     readinessProbe: { periodSeconds: READINESS_PERIOD_S },
     startupProbe: {},
   };
-  const timeoutSeconds = Math.round(PROBE_TIMEOUT_S * patience);
+  const timeoutSeconds = timeouts.seconds(PROBE_TIMEOUT_S);
   return Object.fromEntries(PROBES[component].map((probe) => [probe, { timeoutSeconds, ...periods[probe] }]));
 }
 

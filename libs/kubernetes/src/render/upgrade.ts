@@ -1,7 +1,8 @@
+import { Timeouts } from "@cluster-os/std";
 import type { UpgradePart } from "../distribution.ts";
 import { PATHS } from "../settings.ts";
 import { yamlDocuments } from "./document.ts";
-import { KUBEADM_API, timeouts } from "./kubeadm.ts";
+import { KUBEADM_API, kubeadmTimeouts } from "./kubeadm.ts";
 
 /**
  * The cluster DNS has its own manifests. The `kubeconfig` phase would point a server's kubelet at the local API server, but all
@@ -35,7 +36,11 @@ const UPGRADE_CHECKS_IGNORED = [
  * Renders the configuration of `kubeadm upgrade apply` for the first server, and of `kubeadm upgrade node` for all other nodes.
  * Certificates are renewed on their own schedule, and the cluster DNS has its own manifests.
  */
-export function renderUpgradeConfiguration(version: string, part: UpgradePart, patience = 1): string {
+export function renderUpgradeConfiguration(
+  version: string,
+  part: UpgradePart,
+  timeouts = Timeouts.DEFAULT,
+): string {
   const other = part === "kubelet" ? "control-plane" : "kubelet";
   const both = {
     certificateRenewal: false,
@@ -51,6 +56,6 @@ export function renderUpgradeConfiguration(version: string, part: UpgradePart, p
     // forceUpgrade is kubeadm's option for skipping the interactive confirmation.
     apply: { ...both, kubernetesVersion: version, forceUpgrade: true },
     node: both,
-    timeouts: timeouts(patience, { upgradeManifests: UPGRADE_MANIFESTS_S }),
+    timeouts: kubeadmTimeouts(timeouts, { upgradeManifests: UPGRADE_MANIFESTS_S }),
   });
 }

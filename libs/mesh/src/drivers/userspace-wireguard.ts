@@ -1,6 +1,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { Timeouts } from "@cluster-os/std";
 import { WireGuardError, type DeviceChange, type DeviceState, type WireGuardDevice } from "../device.ts";
 import { checkResponse, encodeChange, GET_REQUEST, parseState } from "../uapi.ts";
 
@@ -9,6 +10,7 @@ export interface UserspaceWireGuardOptions {
   readonly socketFolder?: string;
   /** Derives the X25519 public key from a private key. Both are 32 raw bytes. */
   readonly publicKeyOf: (privateKey: Uint8Array) => Uint8Array;
+  readonly timeouts?: Timeouts;
 }
 
 const SOCKET_DIRECTORIES = ["/run/wireguard", "/var/run/wireguard"];
@@ -22,10 +24,12 @@ const TIMEOUT_MS = 5_000;
 export class UserspaceWireGuard implements WireGuardDevice {
   readonly #directories: readonly string[];
   readonly #publicKeyOf: (privateKey: Uint8Array) => Uint8Array;
+  readonly #timeoutMs: number;
 
   constructor(options: UserspaceWireGuardOptions) {
     this.#directories = options.socketFolder === undefined ? SOCKET_DIRECTORIES : [options.socketFolder];
     this.#publicKeyOf = options.publicKeyOf;
+    this.#timeoutMs = (options.timeouts ?? Timeouts.DEFAULT).ms(TIMEOUT_MS);
   }
 
   async list(): Promise<readonly string[]> {
@@ -50,7 +54,7 @@ export class UserspaceWireGuard implements WireGuardDevice {
     const socket = socketOf(name);
     for (const directory of this.#directories) {
       if ((await socketsIn(directory)).includes(socket))
-        return sendRequest(name, join(directory, socket), request);
+        return sendRequest(name, join(directory, socket), request, this.#timeoutMs);
     }
     throw new WireGuardError(
       `there is no userspace WireGuard interface ${name} (no ${socket} in ${this.#directories.join(" or ")}); ` +
@@ -60,7 +64,7 @@ export class UserspaceWireGuard implements WireGuardDevice {
 }
 
 /** Sends one request per connection, because the daemon reads ahead and would lose a second one. */
-function sendRequest(name: string, path: string, request: string): Promise<string> {
+function sendRequest(name: string, path: string, request: string, timeoutMs: number): Promise<string> {
   return new Promise((resolve, reject) => {
     const fail = (reason: string, cause?: unknown): void => {
       socket.destroy();
@@ -69,7 +73,7 @@ function sendRequest(name: string, path: string, request: string): Promise<strin
     const socket = connect(path, () => socket.write(request));
     let response = "";
     socket.setEncoding("utf8");
-    socket.setTimeout(TIMEOUT_MS, () => fail(`timed out after ${TIMEOUT_MS / 1000} s`));
+    socket.setTimeout(timeoutMs, () => fail(`timed out after ${timeoutMs / 1000} s`));
     socket.on("error", (error) => fail(error.message, error));
     socket.on("close", () => fail("it closed the connection"));
     socket.on("data", (chunk: string) => {

@@ -1,6 +1,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
+import { Timeouts } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { timeServersOfLease } from "../lease.ts";
 import type { TimeAction, TimeObserved } from "../plan.ts";
@@ -19,6 +20,12 @@ const POOL_TRUSTED = "/var/lib/cluster-os/time-pool-trusted";
 
 /** The host's chrony service: Debian's unit with the Cluster-OS configuration. */
 export class HostChrony {
+  readonly #timeouts: Timeouts;
+
+  constructor(timeouts = Timeouts.DEFAULT) {
+    this.#timeouts = timeouts;
+  }
+
   /** Returns chrony's current state. Only reads files, so it is cheap to poll. */
   async observe(): Promise<TimeObserved> {
     return {
@@ -42,7 +49,7 @@ export class HostChrony {
 
   /** Returns how far this clock is ahead of these sources in milliseconds, or undefined if none responds or it cannot be set. */
   async measure(sources: readonly string[], signal: AbortSignal): Promise<number | undefined> {
-    return (await canSetClock()) ? measureClock(sources, signal) : undefined;
+    return (await canSetClock()) ? measureClock(sources, signal, this.#timeouts) : undefined;
   }
 
   /** Returns whether this server has verified that following the pool does not step the cluster's time back too far. */

@@ -1,4 +1,5 @@
 import { execa } from "execa";
+import { Timeouts } from "@cluster-os/std";
 
 const TIMEOUT_S = 3;
 
@@ -9,6 +10,7 @@ const TIMEOUT_S = 3;
 export async function measureClock(
   sources: readonly string[],
   signal: AbortSignal,
+  timeouts = Timeouts.DEFAULT,
   [program, ...args]: readonly [string, ...string[]] = ["/usr/sbin/chronyd"],
 ): Promise<number | undefined> {
   // "pool" tries several addresses of a name, and also takes a single address.
@@ -16,7 +18,8 @@ export async function measureClock(
   const { stderr } = await execa(program, [...args, "-Q", "-t", String(TIMEOUT_S), ...directives], {
     reject: false,
     stdin: "ignore",
-    timeout: (TIMEOUT_S + 2) * 1000,
+    // A slow node needs longer to start chronyd, but the time servers respond as fast.
+    timeout: TIMEOUT_S * 1000 + timeouts.ms(2000),
     killSignal: "SIGKILL",
     cancelSignal: signal,
   });

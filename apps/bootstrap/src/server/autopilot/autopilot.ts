@@ -12,7 +12,7 @@ import {
 import type { Retiring } from "@cluster-os/api";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { Distribution, EtcdMemberStatus } from "@cluster-os/kubernetes";
-import type { Clock, Instant, Logger } from "@cluster-os/std";
+import type { Clock, Instant, Logger, Timeouts } from "@cluster-os/std";
 import type { AutopilotChange } from "./events.ts";
 import { outdatedNodes } from "../outdated.ts";
 import type { Roles } from "./roles-object.ts";
@@ -47,13 +47,14 @@ export interface AutopilotOptions {
   readonly onChange: (act: AutopilotChange) => Promise<void>;
   /** Appends an event with this wall time to the audit log. Idempotent, and never throws. */
   readonly record: (event: AuditEvent, at: number) => Promise<void>;
+  readonly timeouts: Timeouts;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /** Access to the roles object and to node data, with this server's identity. */
 export interface RolesStore {
-  /** How long the results of {@link zones} and {@link workersOnly} are reused, in milliseconds. Default: 30 s. */
+  /** How long the results of {@link zones} and {@link workersOnly} are reused, in milliseconds. Default: 30 s, scaled. */
   readonly listEveryMs?: number | undefined;
   read(): Promise<Roles>;
   decide(roles: Omit<Roles, "pause">): Promise<boolean>;
@@ -87,7 +88,8 @@ export interface AutopilotView {
  */
 export class Autopilot {
   readonly #options: AutopilotOptions;
-  readonly #watch = new AutopilotWatch(STALE_AFTER_MS);
+  readonly #watch: AutopilotWatch;
+  readonly #listEveryMs: number;
   #view: AutopilotView | undefined;
   #observed: AutopilotObserved | undefined;
   #zones: { readonly at: Instant; readonly byName: ReadonlyMap<string, string> } | undefined;
@@ -97,6 +99,8 @@ export class Autopilot {
 
   constructor(options: AutopilotOptions) {
     this.#options = options;
+    this.#watch = new AutopilotWatch(options.timeouts.ms(STALE_AFTER_MS));
+    this.#listEveryMs = options.timeouts.ms(LIST_EVERY_MS);
   }
 
   /** Undefined until the first pass. */
@@ -168,7 +172,7 @@ export class Autopilot {
     now: Instant,
   ): Promise<AutopilotSnapshot["nodes"]> {
     if (!this.#options.isZoneAware()) return nodes;
-    if (this.#zones === undefined || now - this.#zones.at >= (store.listEveryMs ?? LIST_EVERY_MS))
+    if (this.#zones === undefined || now - this.#zones.at >= (store.listEveryMs ?? this.#listEveryMs))
       this.#zones = { at: now, byName: await store.zones() };
     const { byName } = this.#zones;
     return nodes.map((node) => {
@@ -183,7 +187,10 @@ export class Autopilot {
     store: RolesStore,
     now: Instant,
   ): Promise<AutopilotSnapshot["nodes"]> {
-    if (this.#workersOnly === undefined || now - this.#workersOnly.at >= (store.listEveryMs ?? LIST_EVERY_MS))
+    if (
+      this.#workersOnly === undefined ||
+      now - this.#workersOnly.at >= (store.listEveryMs ?? this.#listEveryMs)
+    )
       this.#workersOnly = { at: now, names: await store.workersOnly() };
     const { names } = this.#workersOnly;
     return nodes.map((node) =>

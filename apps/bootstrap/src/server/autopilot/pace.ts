@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Instant } from "@cluster-os/std";
+import type { Instant, Timeouts } from "@cluster-os/std";
 import type { AutopilotView } from "./autopilot.ts";
 
 /** Well below the gap after which autopilot forgets how long a state has lasted. */
@@ -11,8 +11,13 @@ const STAY_AWAKE_MS = 30_000;
  * skip all of them, because no event reports etcd's health.
  */
 export class AutopilotPace {
+  readonly #timeouts: Timeouts;
   #inputs: unknown;
   #awakeUntil: Instant = -Infinity;
+
+  constructor(timeouts: Timeouts) {
+    this.#timeouts = timeouts;
+  }
 
   /** `inputs` is whatever autopilot uses that this node knows without a request. */
   skips(
@@ -23,7 +28,11 @@ export class AutopilotPace {
   ): boolean {
     if (!isDeepStrictEqual(inputs, this.#inputs)) this.wake(now);
     this.#inputs = inputs;
-    return last?.isLeader === isLeader && this.isIdle(last, now) && now - last.at < IDLE_PERIOD_MS;
+    return (
+      last?.isLeader === isLeader &&
+      this.isIdle(last, now) &&
+      now - last.at < this.#timeouts.ms(IDLE_PERIOD_MS)
+    );
   }
 
   /** Whether the plan is settled and no input has changed recently. */
@@ -33,6 +42,6 @@ export class AutopilotPace {
 
   /** Disables skipping for a while. */
   wake(now: Instant): void {
-    this.#awakeUntil = now + STAY_AWAKE_MS;
+    this.#awakeUntil = now + this.#timeouts.ms(STAY_AWAKE_MS);
   }
 }

@@ -3,7 +3,7 @@ import { CertificationRequest } from "@peculiar/asn1-csr";
 import { AGENTS_GROUP, agentUser } from "@cluster-os/api";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import { RESOURCES, type CertificateSigningRequest, type KubeClient } from "@cluster-os/kube";
-import { toHex, type Rng } from "@cluster-os/std";
+import { toHex, type Rng, type Timeouts } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { PeerApiError } from "../../peer-api/protocol.ts";
 
@@ -49,6 +49,7 @@ function parseSubject(csrPem: string): string[][] {
 export interface IssueOptions {
   readonly kube: KubeClient;
   readonly rng: Rng;
+  readonly timeouts: Timeouts;
   readonly from: NodeId;
   readonly csrPem: string;
   /** The certificate's lifetime; Kubernetes accepts 600 s and more. */
@@ -59,7 +60,7 @@ export interface IssueOptions {
 /** Issues node-agent's client certificate through the cluster's signer. Returns it in PEM. */
 export async function issueAgentCertificate(options: IssueOptions): Promise<string> {
   checkAgentRequest(options.csrPem, options.from);
-  const { kube, signal } = options;
+  const { kube, timeouts, signal } = options;
   const created = await kube.create(REQUESTS, signingRequest(options), { signal });
   const approved = {
     type: "Approved",
@@ -68,13 +69,22 @@ export async function issueAgentCertificate(options: IssueOptions): Promise<stri
     message: "approved against the admission record",
   };
   const status = { ...created.status, conditions: [approved] };
-  await kube.replace(REQUESTS, { ...created, status }, { subresource: "approval", signal });
-  const certificate = await waitFor(
-    async () => (await kube.find(REQUESTS, created.metadata, { signal }))?.status?.certificate,
-    { what: `the certificate of ${nodeName(options.from)}`, timeoutMs: 20_000, everyMs: 200, signal },
-  );
-  await kube.delete(REQUESTS, created.metadata, { signal });
-  return Buffer.from(certificate, "base64").toString("utf8");
+  try {
+    await kube.replace(REQUESTS, { ...created, status }, { subresource: "approval", signal });
+    const certificate = await waitFor(
+      async () => (await kube.find(REQUESTS, created.metadata, { signal }))?.status?.certificate,
+      {
+        what: `the certificate of ${nodeName(options.from)}`,
+        timeoutMs: timeouts.ms(20_000),
+        everyMs: timeouts.ms(200),
+        signal,
+      },
+    );
+    return Buffer.from(certificate, "base64").toString("utf8");
+  } finally {
+    // Without the signal, which may be aborted. If this fails, Kubernetes deletes the request later.
+    await kube.delete(REQUESTS, created.metadata).catch(() => undefined);
+  }
 }
 
 function signingRequest({ from, rng, csrPem, expirationSeconds }: IssueOptions): CertificateSigningRequest {

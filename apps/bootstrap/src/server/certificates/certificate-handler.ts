@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { decodeCbor, encodeCbor, type NodeId } from "@cluster-os/identity";
 import type { KubeClient } from "@cluster-os/kube";
-import type { Rng } from "@cluster-os/std";
+import type { Rng, Timeouts } from "@cluster-os/std";
 import { AgentCertificateRequest, type IssuedAgentCertificate } from "@cluster-os/api";
 import { PeerApiError } from "../../peer-api/protocol.ts";
 import { issueAgentCertificate } from "./agent-certificates.ts";
@@ -16,6 +16,7 @@ export interface CertificateIssuer {
   /** The API client; undefined unless this node is a ready server. */
   readonly kube: () => KubeClient | undefined;
   readonly rng: Rng;
+  readonly timeouts: Timeouts;
 }
 
 /** Issues a certificate for the node-agent of `from`, which must already be authenticated. Runs on a server. */
@@ -31,6 +32,7 @@ export async function issueFor(
   const certificatePem = await issueAgentCertificate({
     kube,
     rng: issuer.rng,
+    timeouts: issuer.timeouts,
     from,
     csrPem,
     expirationSeconds,

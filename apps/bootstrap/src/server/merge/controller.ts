@@ -7,7 +7,15 @@ import {
   type OtherCluster,
   type OwnClusterReport,
 } from "@cluster-os/formation";
-import { describeError, toHex, type Clock, type Instant, type Logger, type Rng } from "@cluster-os/std";
+import {
+  describeError,
+  toHex,
+  type Clock,
+  type Instant,
+  type Logger,
+  type Rng,
+  type Timeouts,
+} from "@cluster-os/std";
 import type { MergeStateObject, StoredMergeState } from "./object.ts";
 
 /** The other clusters with the same join key that this node's protocol has discovered. */
@@ -30,8 +38,7 @@ export interface MergeControllerOptions {
   readonly detectUsage: () => Promise<string | undefined>;
   /** Called each time the merge status changes. */
   readonly onStatus: (status: MergeStatus) => Promise<void>;
-  /** The timeout scale. */
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
@@ -94,7 +101,7 @@ export class MergeController {
   }
 
   async #round(): Promise<void> {
-    const { others, object, clock, patience, clusterId } = this.#options;
+    const { others, object, clock, timeouts, clusterId } = this.#options;
     const discovered = others.discovered();
     if (discovered.length === 0 && this.#isAlone) return;
     const stored = await object.read();
@@ -108,7 +115,7 @@ export class MergeController {
     if (this.#isAlone) return this.#setStatus({ kind: "alone" });
     if (decision?.id !== this.#known?.id) this.#known = decision && { id: decision.id, since: clock.now() };
     // Evaluate this before the usage check, so that the check sees every object created before the freeze.
-    const isSettled = this.#known !== undefined && clock.now() - this.#known.since >= SETTLE_MS * patience;
+    const isSettled = this.#known !== undefined && clock.now() - this.#known.since >= timeouts.ms(SETTLE_MS);
     const use = await this.#checkUsage(stored);
     const standing = this.#standing(stored, use);
     const own = { clusterId, ...standing, ...(decision && { decision }) };

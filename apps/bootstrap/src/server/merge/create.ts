@@ -34,7 +34,7 @@ export function createMergeController({
     object: new MergeStateObject(kube),
     // Only the administrator's identity may list every resource.
     detectUsage: async () => {
-      using admin = await openKube(distribution.adminKubeconfig(), options.patience);
+      using admin = await openKube(distribution.adminKubeconfig(), options.timeouts);
       return detectUsage(admin);
     },
     onStatus: async (status) => {

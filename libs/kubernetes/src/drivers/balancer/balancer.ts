@@ -11,6 +11,7 @@ import {
 import { PATHS, UNITS } from "../../settings.ts";
 import { systemctl } from "../host/programs.ts";
 import type { Host } from "../host/host.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /** The local balancer in front of the API servers. */
 export class Balancer {
@@ -28,12 +29,12 @@ export class Balancer {
    */
   async configure(placement: BalancerPlacement, signal: AbortSignal): Promise<void> {
     const host = this.#host;
-    const configuration = renderBalancer(placement, host.patience);
+    const configuration = renderBalancer(placement, timeoutsOf(host));
     if (configuration === this.#appliedConfiguration) return;
     this.#appliedConfiguration = undefined;
     const sorted = [...placement.servers].sort((left, right) => compareText(left.nodeName, right.nodeName));
     const list = `${JSON.stringify(sorted, undefined, 2)}\n`;
-    const script = renderBalancerScript(host.patience);
+    const script = renderBalancerScript(timeoutsOf(host));
     const [present, presentScript, presentList] = await Promise.all(
       [PATHS.balancerConfig, PATHS.balancerScript, PATHS.servers].map((path) => host.readFile(path)),
     );
@@ -59,11 +60,11 @@ export class Balancer {
 
   /** Changes the running HAProxy's servers through its runtime API. Returns false if they still differ afterwards. */
   async #change(servers: readonly ServerAddress[]): Promise<boolean> {
-    const { patience } = this.#host;
+    const timeouts = timeoutsOf(this.#host);
     const pendingCommands = async (): Promise<readonly string[] | undefined> => {
       const state = await this.#host.converse(PATHS.balancerSocket, "show servers state");
       if (state === undefined) return undefined;
-      return planServers(parseServersState(state), balancedServers(servers), patience);
+      return planServers(parseServersState(state), balancedServers(servers), timeouts);
     };
     const commands = await pendingCommands();
     if (!commands) return false;

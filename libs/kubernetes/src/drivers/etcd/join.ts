@@ -1,5 +1,4 @@
 import { describeError } from "@cluster-os/std";
-import { waitFor } from "@cluster-os/std/drivers";
 import type { JoinServerRequest } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { etcdArguments, initialCluster, memberOf, peerUrl, type EtcdMember } from "../../plan/etcd.ts";
@@ -10,6 +9,7 @@ import { runEtcdUntil } from "./run.ts";
 import { Etcd, KUBEADM_ETCD } from "./etcd.ts";
 import { withSecretFile } from "../host/secret-files.ts";
 import { installedVersion } from "../kubeadm/version.ts";
+import { pollOn, timeoutsOf } from "../host/timeouts.ts";
 
 const TIMEOUT_MS = 60_000;
 
@@ -44,12 +44,12 @@ export async function joinEtcd(
     await withSecretFile(
       context,
       "etcd.yaml",
-      renderEtcdConfiguration(await installedVersion(context), request, cluster, context.host.patience),
+      renderEtcdConfiguration(await installedVersion(context), request, cluster, timeoutsOf(context.host)),
       (path) => kubeadm(context, "etcd", ["init", "phase", "etcd", "local", "--config", path], signal),
     );
-    await waitFor(async () => (await etcd.at(KUBEADM_ETCD.url).status(signal)) !== undefined, {
+    await pollOn(context.host, async () => (await etcd.at(KUBEADM_ETCD.url).status(signal)) !== undefined, {
       what: "the local etcd",
-      timeoutMs: TIMEOUT_MS * context.host.patience,
+      timeoutMs: TIMEOUT_MS,
       signal,
     });
     await becomeVoter(context, etcd, self, signal);
@@ -68,7 +68,8 @@ async function firstReachableMember(
   const urls = request.servers
     .filter(({ nodeName }) => nodeName !== request.nodeName)
     .map(({ address }) => `https://${address}:2379`);
-  return waitFor(
+  return pollOn(
+    context.host,
     async () => {
       const own = (await hasKeys(context)) ? await Etcd.open(context.host, KUBEADM_ETCD) : undefined;
       for (const url of own ? urls : []) {
@@ -80,8 +81,8 @@ async function firstReachableMember(
     },
     {
       what: "keys from kubeadm and a response from another server's etcd",
-      timeoutMs: TIMEOUT_MS * context.host.patience,
-      everyMs: 50 * context.host.patience,
+      timeoutMs: TIMEOUT_MS,
+      everyMs: 50,
       signal,
     },
   );
@@ -102,10 +103,10 @@ async function waitForHealthyMembers(
 ): Promise<void> {
   for (const member of members) {
     if (member.ID === except?.ID) continue;
-    await waitFor(async () => (await etcd.statusOf(member, signal)) !== undefined, {
+    await pollOn(host, async () => (await etcd.statusOf(member, signal)) !== undefined, {
       what: `a response from etcd member ${member.name} (if it is permanently lost, it has to be removed first)`,
-      timeoutMs: 15_000 * host.patience,
-      everyMs: 200 * host.patience,
+      timeoutMs: 15_000,
+      everyMs: 200,
       signal,
     });
   }
@@ -122,7 +123,8 @@ async function addLearner(
   signal: AbortSignal,
 ): Promise<void> {
   let wasRequested = false;
-  await waitFor(
+  await pollOn(
+    host,
     async () => {
       // The response to the previous attempt may have been lost.
       if (wasRequested && memberOf(await etcd.members(signal), self)) return true;
@@ -132,8 +134,8 @@ async function addLearner(
     },
     {
       what: "etcd to accept a new member",
-      timeoutMs: 15_000 * host.patience,
-      everyMs: 200 * host.patience,
+      timeoutMs: 15_000,
+      everyMs: 200,
       signal,
     },
   );
@@ -149,7 +151,7 @@ async function catchUp(
   const { host } = context;
   const logPath = `${PATHS.logs}/etcd-join.log`;
   await host.makeFolder(PATHS.etcdFolder, 0o700);
-  const args = etcdArguments(request, cluster, context.host.patience);
+  const args = etcdArguments(request, cluster, timeoutsOf(context.host));
   // The second message appears if the log is short enough to be replicated without a snapshot.
   const donePattern = /"msg":"(applied snapshot|ready to serve client requests)"/;
   await runEtcdUntil(context, { args, logPath, donePattern, what: "the other members' data" }, signal);
@@ -161,7 +163,8 @@ async function becomeVoter(
   self: { readonly nodeName: string; readonly address: string },
   signal: AbortSignal,
 ): Promise<void> {
-  await waitFor(
+  await pollOn(
+    host,
     async () => {
       const member = memberOf(await etcd.members(signal), self);
       if (member?.isLearner) await etcd.promote(member, signal);
@@ -169,8 +172,8 @@ async function becomeVoter(
     },
     {
       what: "etcd to promote the learner",
-      timeoutMs: TIMEOUT_MS * host.patience,
-      everyMs: 100 * host.patience,
+      timeoutMs: TIMEOUT_MS,
+      everyMs: 100,
       signal,
     },
   );
@@ -185,7 +188,7 @@ async function withdrawLearner(
   etcd: Etcd,
   self: { readonly nodeName: string; readonly address: string },
 ): Promise<void> {
-  const signal = AbortSignal.timeout(5000);
+  const signal = timeoutsOf(context.host).signal(5000);
   try {
     const left = memberOf(await etcd.members(signal), self);
     if (left && !left.isLearner) return;

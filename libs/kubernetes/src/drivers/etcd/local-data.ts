@@ -22,7 +22,7 @@ export async function recoverLocalData(
   await host.remove(directory);
   await host.makeFolder(directory, 0o700);
   const copy = ["--recursive", "--", `${PATHS.etcdFolder}/member`, `${directory}/member`];
-  await execute(context, "cp", copy, signal, COPY_TIMEOUT_MS * host.patience);
+  await execute(context, "cp", copy, signal, COPY_TIMEOUT_MS);
   const files = (await host.list(`${directory}/member/wal`)).filter((name) => name.endsWith(".wal")).sort();
   const newest = files.at(-1) ?? "";
   // The name holds the sequence number and the first entry's index: 0000000000000003-00000000000186a1.wal.

@@ -1,6 +1,6 @@
-import { waitFor } from "@cluster-os/std/drivers";
 import { KubernetesError } from "../../errors.ts";
 import type { Context } from "../context.ts";
+import { pollOn } from "../host/timeouts.ts";
 
 const TIMEOUT_MS = 60_000;
 
@@ -33,9 +33,9 @@ export async function runEtcdUntil(
       if (!stop.signal.aborted) throw error;
     },
   );
-  const isReached = waitFor(async () => said.test((await host.readFile(logPath)) ?? ""), {
+  const isReached = pollOn(host, async () => said.test((await host.readFile(logPath)) ?? ""), {
     what: `${what} in etcd (see ${logPath})`,
-    timeoutMs: TIMEOUT_MS * host.patience,
+    timeoutMs: TIMEOUT_MS,
     signal: until,
   });
   try {

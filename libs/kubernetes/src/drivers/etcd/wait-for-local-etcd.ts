@@ -1,6 +1,6 @@
-import { waitFor } from "@cluster-os/std/drivers";
 import type { Context } from "../context.ts";
 import { Etcd, KUBEADM_ETCD } from "./etcd.ts";
+import { pollOn } from "../host/timeouts.ts";
 
 /** Waits until this node's etcd member is healthy. */
 export async function waitForLocalEtcd(
@@ -14,10 +14,10 @@ export async function waitForLocalEtcd(
     const own = members.find(({ name }) => name === nodeName);
     return own !== undefined && (await etcd?.statusOf(own, signal)) !== undefined;
   };
-  await waitFor(isHealthy, {
+  await pollOn(host, isHealthy, {
     what: "this node's etcd member",
-    timeoutMs: 120_000 * host.patience,
-    everyMs: 500 * host.patience,
+    timeoutMs: 120_000,
+    everyMs: 500,
     signal,
   });
 }

@@ -1,4 +1,3 @@
-import { waitFor } from "@cluster-os/std/drivers";
 import type { ServerAddress } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { isMajorityWithout, memberOf, successor, withoutServer, type EtcdMember } from "../../plan/etcd.ts";
@@ -6,6 +5,7 @@ import type { Context } from "../context.ts";
 import { healthyMemberIds, leaveEtcd } from "./leave.ts";
 import { Etcd, type EtcdAccess } from "./etcd.ts";
 import { readPlacement } from "../kubeadm/host-setup.ts";
+import { pollOn } from "../host/timeouts.ts";
 
 /** How long to wait for a quorum. It is enough for a member whose node has just booted. */
 const QUORUM_TIMEOUT_MS = 30_000;
@@ -60,15 +60,15 @@ async function membersFromQuorum(
 ): Promise<readonly EtcdMember[]> {
   const query = async (): Promise<readonly EtcdMember[] | undefined> => {
     for (const etcd of clients) {
-      const members = await etcd.linearizableMembers(signal, 2000 * host.patience).catch(() => undefined);
+      const members = await etcd.linearizableMembers(signal, 2000).catch(() => undefined);
       if (members) return members;
     }
     return undefined;
   };
-  return waitFor(query, {
+  return pollOn(host, query, {
     what: "a response from an etcd quorum, which may depend on this node's vote",
-    timeoutMs: QUORUM_TIMEOUT_MS * host.patience,
-    everyMs: 200 * host.patience,
+    timeoutMs: QUORUM_TIMEOUT_MS,
+    everyMs: 200,
     signal,
   });
 }

@@ -47,15 +47,15 @@ export interface DownloadTarget {
 
 /** The drivers' interface to the host. All I/O goes through it, so that tests can run a driver against a recording fake. */
 export interface Host {
-  /** The timeout scale: the multiplier for all timeouts on this host. It is 1 on typical hardware. */
+  /** The timeout scale, 1 on typical hardware. The host applies it to the timeouts of its commands and requests. */
   readonly patience: number;
   run(command: Command, signal: AbortSignal): Promise<CommandResult>;
   /** Sends an HTTPS request. Throws if no response arrives in time, but not for any HTTP status. */
   request(request: HttpsRequest, signal: AbortSignal): Promise<HttpsResponse>;
   /** Decodes each line of a response and writes the result to a file (0600) atomically. Throws unless the status is 200. */
   download(request: HttpsRequest, target: DownloadTarget, signal: AbortSignal): Promise<void>;
-  /** Sends a line to a Unix socket and returns the response, or undefined if none arrives within a second. */
-  converse(socketPath: string, line: string): Promise<string | undefined>;
+  /** Sends a line to a Unix socket and returns the response, or undefined if none arrives in time. Default: a second. */
+  converse(socketPath: string, line: string, timeoutMs?: number): Promise<string | undefined>;
   /** Returns undefined if the file does not exist. */
   readFile(path: string): Promise<string | undefined>;
   /** Replaces the file atomically if its content differs, and returns whether it did. */

@@ -8,8 +8,8 @@ import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import type { DownloadTarget, HttpsRequest, HttpsResponse } from "./host.ts";
 
-/** Idle timeout of keep-alive connections, in milliseconds. It is longer than the interval between status checks. */
-const IDLE_MS = 15_000;
+/** Idle timeout of keep-alive connections, in milliseconds. It exceeds the interval of status checks at any scale. */
+const IDLE_MS = 60_000;
 const keepAliveAgent = new Agent({ keepAlive: true, timeout: IDLE_MS });
 
 /**

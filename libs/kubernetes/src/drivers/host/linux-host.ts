@@ -80,9 +80,9 @@ async function run(command: Command, signal: AbortSignal): Promise<CommandResult
   return { exitCode: result.exitCode, stdout: result.stdout ?? "", stderr: result.stderr ?? "" };
 }
 
-async function converse(socketPath: string, line: string): Promise<string | undefined> {
+async function converse(socketPath: string, line: string, timeoutMs = 1000): Promise<string | undefined> {
   const socket = connect(socketPath);
-  socket.setTimeout(1000, () => socket.destroy(new Error("no answer")));
+  socket.setTimeout(timeoutMs, () => socket.destroy(new Error("no answer")));
   socket.write(`${line}\n`);
   try {
     return await text(socket);

@@ -33,9 +33,9 @@ export function observedHost(host: Host, onChange: (change: string) => void): Ho
       onChange(`move ${from} ${to}`);
       return host.move(from, to);
     },
-    converse: (socketPath, line) => {
+    converse: (socketPath, line, timeoutMs) => {
       if (!line.startsWith("show ")) onChange(`send to ${socketPath}: ${line}`);
-      return host.converse(socketPath, line);
+      return host.converse(socketPath, line, timeoutMs);
     },
   };
 }

@@ -1,5 +1,6 @@
 import { KubernetesError } from "../../errors.ts";
 import type { Host } from "./host.ts";
+import { timeoutsOf } from "./timeouts.ts";
 
 /** Runs a command and returns its stdout. Throws if it fails. */
 export async function execute(
@@ -13,7 +14,7 @@ export async function execute(
   if (result.exitCode === 0) return result.stdout;
   const how =
     result.exitCode === undefined
-      ? `did not finish within ${timeoutMs / 1000} s`
+      ? `did not finish within ${timeoutsOf(host).ms(timeoutMs) / 1000} s`
       : `failed (${result.exitCode})`;
   throw new KubernetesError(`"${file} ${args.join(" ")}" ${how}: ${lastError(result.stderr)}`);
 }

@@ -13,6 +13,7 @@ import type { Context } from "../context.ts";
 import { readPlacement } from "../kubeadm/host-setup.ts";
 import { writeToken, detectK3sRole } from "./host-setup.ts";
 import { isUp, startK3sNoWait, stopK3s } from "./unit.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 const CERTIFICATE = `${K3S.agent}/client-kubelet.crt`;
 const KEY = `${K3S.agent}/client-kubelet.key`;
@@ -23,7 +24,7 @@ const READMITTING = `${K3S.tokens}/readmitting`;
 export async function kubeletAccess(context: Context): Promise<KubeletAccess> {
   const { host } = context;
   if ((await detectK3sRole(context)).kind !== "worker") return "good";
-  const signal = AbortSignal.timeout(30_000 * host.patience);
+  const signal = timeoutsOf(host).signal(30_000);
   const isValid = await hasValidCertificate(context);
   const isAdmitted = isValid && (await isUp(context, "worker", signal));
   if ((await host.readFile(READMITTING)) !== undefined) return isAdmitted ? "granted" : "asking";

@@ -1,5 +1,5 @@
 import { RESOURCES, type CertificateSigningRequest } from "@cluster-os/kube";
-import { requestCertificate, waitFor } from "@cluster-os/std/drivers";
+import { requestCertificate } from "@cluster-os/std/drivers";
 import { toHex } from "@cluster-os/std";
 import type { JoinCredentials } from "../../credentials.ts";
 import type { KubeconfigRequest } from "../../distribution.ts";
@@ -10,7 +10,7 @@ import { PATHS } from "../../settings.ts";
 import type { Context } from "../context.ts";
 import { mintBootstrapToken, readServerFile } from "../kubeadm/credentials.ts";
 import { openAdminClient, readAdminAccess } from "../admin-client.ts";
-import { ignoreNotFound } from "../nodes.ts";
+import { pollOn } from "../host/timeouts.ts";
 
 export async function mintCredentials(
   context: Context,
@@ -52,7 +52,8 @@ export async function issueKubeconfig(
       { status: { conditions: [APPROVED] } },
       { subresource: "approval", signal },
     );
-    const certificate = await waitFor(
+    const certificate = await pollOn(
+      host,
       async () => (await api.get(REQUESTS, { name }, { signal })).status?.certificate,
       { what: `the certificate of ${request.commonName}`, timeoutMs: 30_000, everyMs: 200, signal },
     );
@@ -60,7 +61,8 @@ export async function issueKubeconfig(
     const { url, ca } = await readAdminAccess(host);
     await host.writeFile(request.path, renderKubeconfig({ url, ca, certificatePem, keyPem }), 0o600);
   } finally {
-    await api.delete(REQUESTS, { name }, { signal }).catch(ignoreNotFound);
+    // Without the signal, which may be aborted. If this fails, Kubernetes deletes the request later.
+    await api.delete(REQUESTS, { name }).catch(() => undefined);
   }
 }
 

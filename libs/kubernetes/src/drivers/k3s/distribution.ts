@@ -23,6 +23,7 @@ import { restore } from "./restore.ts";
 import { archiveControlPlane } from "./archive.ts";
 import { isRestartPending } from "./unit.ts";
 import { readVersions, upgrade } from "./upgrade.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /** Creates the k3s driver. k3s is one binary that runs as a server or an agent, with an embedded container runtime and etcd. */
 export function k3sDistribution(options: DistributionOptions): Distribution {
@@ -54,8 +55,7 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     snapshot: async (path, signal) =>
       saveSnapshot(context, (await detectK3sRole(context)).etcd, path, signal),
     restore: (request, signal) => restore(context, request, signal),
-    setServers: (placement) =>
-      context.balancer.configure(placement, AbortSignal.timeout(30_000 * options.host.patience)),
+    setServers: (placement) => context.balancer.configure(placement, timeoutsOf(options.host).signal(30_000)),
     credentials: (role, signal) => mintCredentials(context, role, signal),
     certificates: () => certificateState(context),
     renewCertificates: (signal) => renewCertificates(context, signal),
@@ -71,11 +71,7 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     upgrade: (part, signal) => upgrade(context, part, signal),
     status: async (signal) => readStatus(context, await detectK3sRole(context), signal),
     withdraw: (servers, signal) => withdraw(context, servers, signal),
-    reset: (signal) =>
-      reset(
-        context,
-        AbortSignal.any([signal, AbortSignal.timeout(RESET_TIMEOUT_MS * options.host.patience)]),
-      ),
+    reset: (signal) => reset(context, timeoutsOf(options.host).signal(RESET_TIMEOUT_MS, signal)),
     halt: (signal) => halt(context, signal),
     adminKubeconfig: () => PATHS.adminKubeconfig,
     issueKubeconfig: (request, signal) => issueKubeconfig(context, request, signal),

@@ -10,6 +10,7 @@ import { execute } from "../host/programs.ts";
 import { Etcd, type EtcdAccess } from "../etcd/etcd.ts";
 import { readPlacement, configureHost } from "../kubeadm/host-setup.ts";
 import type { DetectedRole } from "../status.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /** Allows for copying gigabytes, even from a USB drive. */
 const IMAGES_TIMEOUT_MS = 300_000;
@@ -27,7 +28,12 @@ export async function configureK3sHost(
 ): Promise<void> {
   const { host } = context;
   const facts = await host.inspect();
-  const dropIn = renderKubeletDropIn(placement, facts, host.patience, await host.readFile(K3S.kubeletDropIn));
+  const dropIn = renderKubeletDropIn(
+    placement,
+    facts,
+    timeoutsOf(host),
+    await host.readFile(K3S.kubeletDropIn),
+  );
   await host.writeFile(K3S.kubeletDropIn, dropIn, 0o644);
   await host.writeFile(K3S.resolvConf, renderResolvConf(facts), 0o644);
   await configureHost(context, placement, signal);

@@ -1,4 +1,3 @@
-import { waitFor } from "@cluster-os/std/drivers";
 import type { K3sServerCredentials } from "../../credentials.ts";
 import type {
   InitServerRequest,
@@ -19,6 +18,7 @@ import { openAdminClient } from "../admin-client.ts";
 import { waitForLocalApiServer } from "../kubeadm/wait-for-local-api-server.ts";
 import { copyAdminAccess, writeToken, newToken, openEtcd, prepareNode } from "./host-setup.ts";
 import { markConfigurationApplied, startK3s, stopK3s } from "./unit.ts";
+import { pollOn, timeoutsOf } from "../host/timeouts.ts";
 
 /** k3s checks every 15 s whether a learner has caught up, and removes one that has not done so within minutes. */
 const VOTER_TIMEOUT_MS = 120_000;
@@ -35,20 +35,20 @@ export async function initServer(
   // Use the short token format, because the CA whose hash is in the secure format does not exist yet.
   await writeToken(context, K3S.serverToken, serverToken);
   await writeToken(context, K3S.agentToken, newToken(context));
-  await host.writeFile(K3S.config, renderServerConfig(request, "found", host.patience), 0o600);
+  await host.writeFile(K3S.config, renderServerConfig(request, "found", timeoutsOf(host)), 0o600);
   await startK3s(context, "server", signal);
   await waitForLocalApiServer(context, request, signal, K3S.serverCa);
   await copyAdminAccess(context);
   // From its next start on, this server joins an existing cluster and never initializes a new one.
   const ca = await readServerFile(context, PATHS.caCertificate);
   await writeToken(context, K3S.serverToken, secureServerToken(ca, serverToken));
-  await host.writeFile(K3S.config, renderServerConfig(request, "join", host.patience), 0o600);
+  await host.writeFile(K3S.config, renderServerConfig(request, "join", timeoutsOf(host)), 0o600);
   await markConfigurationApplied(context);
   const api = await openAdminClient(host);
   // The balancer starts to listen only after its own health check has passed.
-  await waitFor(() => applyClusterDns(context, api, request.addressPlan, signal).then(() => true), {
+  await pollOn(host, () => applyClusterDns(context, api, request.addressPlan, signal).then(() => true), {
     what: "the API to accept the cluster DNS through the local balancer",
-    timeoutMs: 30_000 * host.patience,
+    timeoutMs: 30_000,
     everyMs: 200,
     signal,
   });
@@ -108,7 +108,7 @@ async function becomeServer(
 ): Promise<void> {
   await writeToken(context, K3S.serverToken, secureServerToken(caCertificate, serverToken));
   await writeToken(context, K3S.agentToken, agentToken);
-  const config = renderServerConfig(request, "join", context.host.patience);
+  const config = renderServerConfig(request, "join", timeoutsOf(context.host));
   await context.host.writeFile(K3S.config, config, 0o600);
   await startK3s(context, "server", signal);
   await waitForLocalApiServer(context, request, signal, K3S.serverCa);
@@ -120,14 +120,15 @@ async function becomeServer(
 async function becomeVoter(context: Context, placement: NodePlacement, signal: AbortSignal): Promise<void> {
   const etcd = await openEtcd(context, placement);
   const self = { nodeName: placement.nodeName, address: placement.meshAddress };
-  await waitFor(
+  await pollOn(
+    context.host,
     async () => {
       const members = await etcd.members(signal, 2000).catch(() => []);
       return memberOf(members, self)?.isLearner === false;
     },
     {
       what: `this node to become an etcd voter (see journalctl -u ${K3S_UNITS.server})`,
-      timeoutMs: VOTER_TIMEOUT_MS * context.host.patience,
+      timeoutMs: VOTER_TIMEOUT_MS,
       everyMs: 200,
       signal,
     },

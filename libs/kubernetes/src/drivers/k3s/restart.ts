@@ -7,6 +7,7 @@ import { readPlacement } from "../kubeadm/host-setup.ts";
 import { waitForLocalApiServer } from "../kubeadm/wait-for-local-api-server.ts";
 import { copyAdminAccess, hasEtcdData, detectK3sRole, prepareNode } from "./host-setup.ts";
 import { isRestartPending, isUp, startAndWait, startK3sNoWait, stopK3s } from "./unit.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /** See `Distribution.resume`. A running k3s keeps its configuration until `restart`, which servers run one at a time. */
 export async function resume(context: Context, placement: NodePlacement, signal: AbortSignal): Promise<void> {
@@ -17,7 +18,9 @@ export async function resume(context: Context, placement: NodePlacement, signal:
   }
   await prepareNode(context, placement, signal);
   const config =
-    kind === "server" ? renderServerConfig(placement, "join", host.patience) : renderAgentConfig(placement);
+    kind === "server"
+      ? renderServerConfig(placement, "join", timeoutsOf(host))
+      : renderAgentConfig(placement);
   await host.writeFile(K3S.config, config, 0o600);
   if (await isUp(context, kind, signal)) return;
   // After an interrupted promotion, k3s would join etcd while the promotion is being rolled back.

@@ -9,6 +9,7 @@ import { readPlacement } from "../kubeadm/host-setup.ts";
 import { hasEtcdData, detectK3sRole, prepareNode } from "./host-setup.ts";
 import { restart } from "./restart.ts";
 import { stopK3s } from "./unit.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /** k3s rejects a reset while `server` is set. The unit never reads this file, so it cannot initialize a second cluster. */
 const CONFIG = `${K3S.tokens}/reset.yaml`;
@@ -34,7 +35,7 @@ export async function restore(
   await prepareNode(context, { ...placement, servers: await context.balancer.servers() }, signal);
   if ((await host.readFile(RESTORED)) !== id) {
     await stopK3s(context, "server", signal);
-    await host.writeFile(CONFIG, renderServerConfig(placement, "found", host.patience), 0o600);
+    await host.writeFile(CONFIG, renderServerConfig(placement, "found", timeoutsOf(host)), 0o600);
     await host.remove(RESET_FLAG);
     const from = source.kind === "snapshot" ? [`--cluster-reset-restore-path=${source.path}`] : [];
     const args = ["server", `--config=${CONFIG}`, "--cluster-reset", ...from];

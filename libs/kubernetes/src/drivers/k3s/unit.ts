@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { describeError } from "@cluster-os/std";
-import { waitFor } from "@cluster-os/std/drivers";
 import { KubernetesError } from "../../errors.ts";
 import { K3S, K3S_UNITS } from "../../k3s-settings.ts";
 import { attempt, type Context } from "../context.ts";
 import { execute, systemctl } from "../host/programs.ts";
+import { pollOn } from "../host/timeouts.ts";
 
 type Kind = keyof typeof K3S_UNITS;
 
@@ -32,11 +32,10 @@ export async function startK3s(context: Context, kind: Kind, signal: AbortSignal
 /** A blocking `systemctl start` would fail at the first exit, but k3s exits on transient errors and relies on systemd's restarts. */
 export async function startAndWait(context: Context, kind: Kind, signal: AbortSignal): Promise<void> {
   const unit = K3S_UNITS[kind];
-  const { patience } = context.host;
   await startK3sNoWait(context, kind, "start", signal);
   try {
-    const wait = { what: unit, timeoutMs: START_TIMEOUT_MS * patience, everyMs: 500 * patience, signal };
-    await waitFor(() => isUp(context, kind, signal), wait);
+    const wait = { what: unit, timeoutMs: START_TIMEOUT_MS, everyMs: 500, signal };
+    await pollOn(context.host, () => isUp(context, kind, signal), wait);
   } catch (cause) {
     signal.throwIfAborted();
     throw new KubernetesError(`k3s did not become ready; see "journalctl -u ${unit}"`, { cause });

@@ -1,4 +1,3 @@
-import { waitFor } from "@cluster-os/std/drivers";
 import { z } from "zod";
 import { KubernetesError } from "../../errors.ts";
 import {
@@ -20,6 +19,7 @@ import { waitForLocalEtcd } from "../etcd/wait-for-local-etcd.ts";
 import { flush } from "../host/flush.ts";
 import { withSecretFile } from "../host/secret-files.ts";
 import { replaceManifest } from "./static-pods.ts";
+import { pollOn } from "../host/timeouts.ts";
 
 const PKI = `${PATHS.kubernetes}/pki`;
 
@@ -167,11 +167,12 @@ async function restart(
   const stamped = withStamp(manifest, stampOf(await certificatesOf(context, pod)));
   if (stamped === manifest) return;
   await replaceManifest(host, pod, stamped);
-  await waitFor(
+  await pollOn(
+    host,
     async () => {
       const now = await runningContainers(context, [pod], signal);
       return now.length > 0 && now.every((id) => !before.includes(id));
     },
-    { what: `another ${pod}`, timeoutMs: 120_000 * host.patience, everyMs: 500 * host.patience, signal },
+    { what: `another ${pod}`, timeoutMs: 120_000, everyMs: 500, signal },
   );
 }

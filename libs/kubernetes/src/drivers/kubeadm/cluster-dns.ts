@@ -4,6 +4,7 @@ import { renderClusterDns } from "../../render/coredns.ts";
 import { scalePodTimeouts } from "../../render/scale-pod-timeouts.ts";
 import type { Context } from "../context.ts";
 import { applyObject } from "../admin-client.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /** Installs the cluster DNS, which forwards external names to this node's name servers. */
 export async function applyClusterDns(
@@ -13,6 +14,6 @@ export async function applyClusterDns(
   signal: AbortSignal,
 ): Promise<void> {
   const { nameservers } = await host.inspect();
-  const objects = scalePodTimeouts(renderClusterDns(plan, nameservers), host.patience);
+  const objects = scalePodTimeouts(renderClusterDns(plan, nameservers), timeoutsOf(host).scale);
   for (const object of objects) await applyObject(api, object, signal);
 }

@@ -23,6 +23,7 @@ import { restore } from "./restore.ts";
 import { archiveControlPlane } from "./archive.ts";
 import { detectKubeadmRole, readStatus } from "../status.ts";
 import { loadImages, readVersions, upgrade } from "./upgrade.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /** Creates the kubeadm driver for upstream Kubernetes: static pods on servers, and a kubelet and a balancer on every node. */
 export function kubeadmDistribution(options: DistributionOptions): Distribution {
@@ -56,8 +57,7 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     },
     snapshot: (path, signal) => saveSnapshot(context, KUBEADM_ETCD, path, signal),
     restore: (request, signal) => restore(context, request, signal),
-    setServers: (placement) =>
-      balancer.configure(placement, AbortSignal.timeout(30_000 * options.host.patience)),
+    setServers: (placement) => balancer.configure(placement, timeoutsOf(options.host).signal(30_000)),
     credentials: (role, signal) => mintCredentials(context, role, signal),
     certificates: () => certificateState(context),
     renewCertificates: (signal) => renewCertificates(context, signal),
@@ -71,11 +71,7 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     upgrade: (part, signal) => upgrade(context, part, signal),
     status: async (signal) => readStatus(context, await detectKubeadmRole(context), signal),
     withdraw: (servers, signal) => withdraw(context, servers, signal),
-    reset: (signal) =>
-      reset(
-        context,
-        AbortSignal.any([signal, AbortSignal.timeout(RESET_TIMEOUT_MS * options.host.patience)]),
-      ),
+    reset: (signal) => reset(context, timeoutsOf(options.host).signal(RESET_TIMEOUT_MS, signal)),
     halt: (signal) => halt(context, signal),
     adminKubeconfig: () => PATHS.adminKubeconfig,
     issueKubeconfig: (request, signal) => issueKubeconfig(context, request, signal),

@@ -1,8 +1,8 @@
-import { waitFor } from "@cluster-os/std/drivers";
 import { UNITS } from "../../settings.ts";
 import { runningTasks } from "./containers.ts";
 import { attempt, type Context } from "../context.ts";
 import { systemctl } from "../host/programs.ts";
+import { pollOn } from "../host/timeouts.ts";
 
 /** How long containers have to exit after SIGTERM. */
 const GRACE_MS = 10_000;
@@ -11,14 +11,14 @@ const GRACE_MS = 10_000;
 export async function halt(context: Context, signal: AbortSignal): Promise<void> {
   await systemctl(context, "stop", UNITS.kubelet, signal, 40_000);
   await killTasks(context, "SIGTERM", signal);
-  const haveStopped = await waitForAllStopped(context, GRACE_MS * context.host.patience, signal).then(
+  const haveStopped = await waitForAllStopped(context, signal).then(
     () => true,
     () => false,
   );
   signal.throwIfAborted();
   if (haveStopped) return;
   await killTasks(context, "SIGKILL", signal);
-  await waitForAllStopped(context, GRACE_MS * context.host.patience, signal);
+  await waitForAllStopped(context, signal);
 }
 
 async function killTasks(context: Context, kind: "SIGTERM" | "SIGKILL", signal: AbortSignal): Promise<void> {
@@ -27,10 +27,10 @@ async function killTasks(context: Context, kind: "SIGTERM" | "SIGKILL", signal: 
   }
 }
 
-async function waitForAllStopped(context: Context, timeoutMs: number, signal: AbortSignal): Promise<void> {
-  await waitFor(async () => (await runningTasks(context, signal)).length === 0, {
+async function waitForAllStopped(context: Context, signal: AbortSignal): Promise<void> {
+  await pollOn(context.host, async () => (await runningTasks(context, signal)).length === 0, {
     what: "all containers on this node to stop",
-    timeoutMs,
+    timeoutMs: GRACE_MS,
     everyMs: 200,
     signal,
   });

@@ -12,6 +12,7 @@ import { attempt, type Context } from "../context.ts";
 import { execute, systemctl } from "../host/programs.ts";
 import { setNodePorts } from "../repair/packet-rules.ts";
 import { installedVersion, kubeletVersion, linkKubelet, recordKubeletVersion } from "./version.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /** An import reads and writes several hundred megabytes, which is slow on a USB drive. */
 export const IMPORT_TIMEOUT_MS = 300_000;
@@ -41,7 +42,7 @@ export async function configureKubeadmHost(
     await host.readFile(`${PATHS.patches}/${API_SERVER_PATCH}`),
     await host.readFile(PATHS.jobReservation),
   );
-  const patches = renderPatches(placement, await host.inspect(), host.patience, requestsMemory);
+  const patches = renderPatches(placement, await host.inspect(), timeoutsOf(host), requestsMemory);
   for (const [name, patch] of Object.entries(patches)) {
     await host.writeFile(`${PATHS.patches}/${name}`, patch, 0o644);
   }

@@ -1,5 +1,4 @@
 import { toBase64 } from "@cluster-os/std";
-import { waitFor } from "@cluster-os/std/drivers";
 import type { KubeadmServerCredentials, WorkerCredentials } from "../../credentials.ts";
 import type {
   InitServerRequest,
@@ -23,6 +22,7 @@ import { pointKubeletAtBalancer } from "./leave.ts";
 import { configureKubeadmHost } from "./host-setup.ts";
 import { bootstrapToken, withSecretFile } from "../host/secret-files.ts";
 import { installedVersion } from "./version.ts";
+import { pollOn, timeoutsOf } from "../host/timeouts.ts";
 
 const LABELS_TIMEOUT_MS = 120_000;
 
@@ -42,7 +42,7 @@ export async function initServer(
       await installedVersion(context),
       request,
       bootstrapToken(rng),
-      host.patience,
+      timeoutsOf(host),
       context.certificateLifeMs(),
     ),
     (path) =>
@@ -131,12 +131,16 @@ async function becomeServer(
   const api = await openAdminClient(host);
   const labels = Object.fromEntries(LABELS_OF_SERVERS.map((label) => [label, ""]));
   // This node is a voter now and would have to leave etcd to retry the join, so wait for a slow API.
-  await waitFor(() => patchNode(api, request.nodeName, { metadata: { labels } }, signal).then(() => true), {
-    what: "the API to accept this server's labels",
-    timeoutMs: LABELS_TIMEOUT_MS * host.patience,
-    everyMs: 500 * host.patience,
-    signal,
-  });
+  await pollOn(
+    host,
+    () => patchNode(api, request.nodeName, { metadata: { labels } }, signal).then(() => true),
+    {
+      what: "the API to accept this server's labels",
+      timeoutMs: LABELS_TIMEOUT_MS,
+      everyMs: 500,
+      signal,
+    },
+  );
   await waitForLocalApiServer(context, request, signal);
   // Since Kubernetes 1.35, kubeadm points the kubelet at the local API server, so the two would fail together.
   await pointKubeletAtBalancer(context, request.meshAddress, signal);
@@ -156,7 +160,7 @@ async function kubeadmJoin(
     withSecretFile(
       context,
       "join.yaml",
-      renderJoinConfiguration(placement, token, discovery, server, context.host.patience),
+      renderJoinConfiguration(placement, token, discovery, server, timeoutsOf(context.host)),
       (path) => kubeadm(context, operation, ["join", "--config", path, ...args], signal),
     ),
   );

@@ -107,8 +107,8 @@ async function saveSource(context: Context, source: RestoreSource, signal: Abort
   const from = source.kind === "own" ? await localData(context, signal) : source.path;
   const temporary = `${SOURCE}.draft`;
   await context.host.remove(temporary);
-  await execute(context, "cp", ["--", from, temporary], signal, COPY_TIMEOUT_MS * context.host.patience);
-  await execute(context, "sync", ["--", temporary], signal, COPY_TIMEOUT_MS * context.host.patience);
+  await execute(context, "cp", ["--", from, temporary], signal, COPY_TIMEOUT_MS);
+  await execute(context, "sync", ["--", temporary], signal, COPY_TIMEOUT_MS);
   // A snapshot was validated before the stop. etcd's own database cannot be validated while etcd has it open.
   if (source.kind === "own") await requireReadable(context, temporary, signal);
   await context.host.move(temporary, SOURCE);
@@ -117,9 +117,8 @@ async function saveSource(context: Context, source: RestoreSource, signal: Abort
 
 /** Validates the database before the data is archived. Otherwise each retry would archive another copy and fill the disk. */
 async function requireReadable(context: Context, file: string, signal: AbortSignal): Promise<void> {
-  const timeoutMs = COPY_TIMEOUT_MS * context.host.patience;
   try {
-    await execute(context, "etcdutl", ["snapshot", "status", file], signal, timeoutMs);
+    await execute(context, "etcdutl", ["snapshot", "status", file], signal, COPY_TIMEOUT_MS);
   } catch (error) {
     signal.throwIfAborted();
     context.logger.warn("etcd's data cannot be read", { reason: describeError(error) });
@@ -158,7 +157,7 @@ async function restoreData(
     peerUrl: peerUrl(meshAddress),
     folder: PATHS.etcdFolder,
   });
-  await execute(context, "etcdutl", args, signal, COPY_TIMEOUT_MS * context.host.patience);
+  await execute(context, "etcdutl", args, signal, COPY_TIMEOUT_MS);
   await context.host.writeFile(RESTORED, "yes\n", 0o600);
 }
 

@@ -1,8 +1,8 @@
-import { waitFor } from "@cluster-os/std/drivers";
 import { CONTROL_PLANE_PODS, PATHS, UNITS } from "../../settings.ts";
 import { runningContainers } from "./containers.ts";
 import { attempt, type Context } from "../context.ts";
 import { systemctl } from "../host/programs.ts";
+import { pollOn } from "../host/timeouts.ts";
 
 /** Replaces a static pod's manifest atomically, which makes the kubelet restart the pod. */
 export async function replaceManifest(
@@ -23,9 +23,9 @@ export async function stopPods(
   signal: AbortSignal,
 ): Promise<void> {
   for (const pod of pods) await context.host.remove(`${PATHS.manifests}/${pod}.yaml`);
-  await waitFor(async () => (await runningContainers(context, pods, signal)).length === 0, {
+  await pollOn(context.host, async () => (await runningContainers(context, pods, signal)).length === 0, {
     what: `${pods.join(", ")} to stop on this node`,
-    timeoutMs: 60_000 * context.host.patience,
+    timeoutMs: 60_000,
     everyMs: 100,
     signal,
   });

@@ -16,6 +16,7 @@ import { waitForLocalApiServer } from "./wait-for-local-api-server.ts";
 import { waitForLocalEtcd } from "../etcd/wait-for-local-etcd.ts";
 import { withSecretFile } from "../host/secret-files.ts";
 import { installedVersion, kubeletVersion, linkKubelet, recordKubeletVersion } from "./version.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /**
  * Exists while this server's control plane is being upgraded, and records the old version and the kubeadm subcommand. It is in
@@ -122,7 +123,7 @@ async function runKubeadm(
   }: { readonly part: UpgradePart; readonly version: string } & Pick<UpgradeJournal, "verb">,
   signal: AbortSignal,
 ): Promise<void> {
-  const configuration = renderUpgradeConfiguration(version, part, context.host.patience);
+  const configuration = renderUpgradeConfiguration(version, part, timeoutsOf(context.host));
   await withSecretFile(context, "upgrade.yaml", configuration, (path) =>
     kubeadm(context, `upgrade-${part}`, ["upgrade", verb, "--config", path], signal, KUBEADM_TIMEOUT_MS),
   );
@@ -152,7 +153,7 @@ async function clusterVersion({ host }: Context, signal: AbortSignal): Promise<s
  */
 async function migrateConfiguration({ host }: Context, version: string, signal: AbortSignal): Promise<void> {
   const api = await openAdminClient(host);
-  const text = migratedConfiguration(await readClusterConfiguration(api, signal), version, host.patience);
+  const text = migratedConfiguration(await readClusterConfiguration(api, signal), version, timeoutsOf(host));
   if (text !== undefined)
     await api.patch(RESOURCES.configMap, CONFIGURATION, { data: { ClusterConfiguration: text } }, { signal });
 }

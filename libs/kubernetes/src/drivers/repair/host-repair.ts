@@ -7,6 +7,7 @@ import { attempt, type Context } from "../context.ts";
 import { execute } from "../host/programs.ts";
 import { readPlacement } from "../kubeadm/host-setup.ts";
 import { repairPodRules, setNodePorts } from "./packet-rules.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /** Files and /proc are cheap to read. Packet rules need a process for each chain, so they are checked less often. */
 const CHECK_MS = 8_000;
@@ -57,7 +58,7 @@ export class HostRepair {
   ): Promise<number> {
     const { clock, host } = this.#context;
     const now = clock.now();
-    const checkMs = Math.min(CHECK_MS * host.patience, RULES_MS);
+    const checkMs = Math.min(timeoutsOf(host).ms(CHECK_MS), RULES_MS);
     if (mayLackRules || !isDeepStrictEqual(openPorts, this.#openPorts)) this.#rulesCheckedAt = -Infinity;
     if (now - this.#checkedAt < checkMs) return this.#checkedAt + checkMs - now;
     this.#checkedAt = now;
