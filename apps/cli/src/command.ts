@@ -1,5 +1,5 @@
 import type { Clock, Rng } from "@cluster-os/std";
-import type { LabControl, Machine } from "./machines.ts";
+import type { LabView, Machine } from "./machines.ts";
 
 /** Where a command writes. */
 export interface Output {
@@ -18,7 +18,7 @@ export interface Context {
   readonly program: string;
   readonly version: string;
   /** The machines of the lab on this host. */
-  readonly lab: LabControl;
+  readonly lab: LabView;
   /** The local host, for commands that run on a cluster node. */
   readonly thisMachine: Machine;
   /** Reads at most `maxBytes` from the start of a file on this host. */
@@ -32,7 +32,7 @@ export interface Context {
 }
 
 /** A subcommand of `cluster-os`. */
-export interface Command {
+export interface Command<C extends Context = Context> {
   readonly name: string;
   /** The arguments: "N [-- COMMAND...]". Shell completion is generated from this; placeholders are in upper case. */
   readonly usage: string;
@@ -44,15 +44,15 @@ export interface Command {
    * Returns the exit code. Throws a {@link UsageError}, or an error that explains what failed and what to
    * try.
    */
-  run(args: readonly string[], context: Context): Promise<number>;
+  run(args: readonly string[], context: C): Promise<number>;
 }
 
 /** The commands for one task, as the help lists them. */
-export interface CommandGroup {
+export interface CommandGroup<C extends Context = Context> {
   readonly title: string;
   /** A word that may precede each command: "lab" for `cluster-os lab up`. */
   readonly prefix?: string;
-  readonly commands: readonly Command[];
+  readonly commands: readonly Command<C>[];
 }
 
 /** The command line is invalid, and nothing was done. Exit code 2. */

@@ -76,14 +76,19 @@ function prefixesOf(groups: readonly CommandGroup[]): readonly string[] {
   return groups.flatMap(({ prefix }) => prefix ?? []);
 }
 
+/** The bash or zsh line that skips a prefix. It is empty without prefixes, because `case` needs a pattern. */
+function skipPrefix(groups: readonly CommandGroup[], word: string, at: number): string {
+  const pattern = prefixesOf(groups).join("|");
+  return pattern === "" ? "" : `\n  case ${word} in ${pattern}) at=${at} ;; esac`;
+}
+
 function bash(groups: readonly CommandGroup[]): string {
   const cases = rulesOf(groups).map(({ pattern, words, isFile }) =>
     isFile ? `    ${pattern}) compopt -o default 2>/dev/null ;;` : `    ${pattern}) offers="${words}" ;;`,
   );
   return `# bash completion for cluster-os
 _cluster_os() {
-  local at=1 name="" offers=""
-  case \${COMP_WORDS[1]} in ${prefixesOf(groups).join("|")}) at=2 ;; esac
+  local at=1 name="" offers=""${skipPrefix(groups, "${COMP_WORDS[1]}", 2)}
   ((COMP_CWORD > at)) && name=\${COMP_WORDS[at]}
   case $name:\${COMP_WORDS[COMP_CWORD - 1]} in
 ${cases.join("\n")}
@@ -100,8 +105,7 @@ function zsh(groups: readonly CommandGroup[]): string {
   );
   return `#compdef cluster-os
 _cluster-os() {
-  local at=2 name=""
-  case $words[2] in ${prefixesOf(groups).join("|")}) at=3 ;; esac
+  local at=2 name=""${skipPrefix(groups, "$words[2]", 3)}
   ((CURRENT > at)) && name=$words[at]
   case "\${name}:\${words[CURRENT-1]}" in
 ${cases.join("\n")}

@@ -19,7 +19,6 @@ import type {
   UpgradeReport,
   UpgradeRequest,
 } from "@cluster-os/api";
-import type { LanSettings } from "@cluster-os/lab";
 
 /** The local API of a node's bootstrap. */
 export interface LocalApi {
@@ -98,43 +97,12 @@ export interface LabMachine extends Machine {
   logs(choice: LogChoice): Promise<number>;
 }
 
-export interface LabUpOptions {
-  readonly driver: LabDriver;
-  readonly nodes: number;
-  /** The text of every machine's /etc/cluster-os/cluster-os.yaml. */
-  readonly config: string;
-  /** Adds a router and a laptop. Without it, nodes have only IPv6 link-local addresses. */
-  readonly lan?: LanSettings;
-  /** The feature packages to install: "all", "none", or names separated by commas. */
-  readonly features?: string;
-  /** Called after each completed step. */
-  readonly onStep: (what: string) => void;
-}
-
-/** The kind of lab machines: containers on this host's kernel, or virtual machines with their own. */
-export type LabDriver = "nspawn" | "qemu";
-
-/** This host's lab, which may be up or down. */
-export interface LabControl {
-  /** The driver that `up` uses without --driver. */
-  readonly defaultDriver: LabDriver;
-  /** The default for --failed-server-grace, from the environment. */
-  readonly failedServerGrace?: string;
-  /** False in an installed package, which has no artifacts to boot machines from. */
+/** This host's lab, as the commands that also run on nodes see it. */
+export interface LabView {
+  /** False in an installed package, which does not contain the lab. */
   readonly isPossible: boolean;
   /** Empty while the lab is down. */
   machines(): Promise<readonly LabMachine[]>;
-  /** Builds any missing artifacts and boots the machines. */
-  up(options: LabUpOptions): Promise<readonly LabMachine[]>;
-  /** Splits the network into groups of machines. Unlisted machines form one more group. */
-  partition(groups: readonly (readonly number[])[]): Promise<void>;
-  heal(): Promise<void>;
-  /** Runs a program on the lab's laptop, on this terminal, and returns its exit code. */
-  runOnLaptop(argv: readonly string[]): Promise<number>;
-  /** The URL at which the lab's router serves a conda channel, if it does. */
-  mirrorOf?(channel: string): Promise<string | undefined>;
-  /** Returns whether there was anything to stop. */
-  down(): Promise<boolean>;
 }
 
 /** A machine's observed state: off, unresponsive, or with a status. */

@@ -1,23 +1,27 @@
 import { UsageError, type Command, type Context } from "./command.ts";
-import { fullName, helpOf, resolveCommand } from "./commands.ts";
+import { CommandTable } from "./commands.ts";
 import { usageLine } from "./help.ts";
 
 /** Runs one command line and returns the exit code: 0 success, 1 failure, 2 usage error, or that of a program it ran. */
-export async function runCommandLine(argv: readonly string[], context: Context): Promise<number> {
+export async function runCommandLine<C extends Context>(
+  argv: readonly string[],
+  context: C,
+  commands = new CommandTable<C>(),
+): Promise<number> {
   const [word = "help", ...rest] = argv;
-  let command: Command | undefined;
+  let command: Command<C> | undefined;
   try {
-    const { command: found, args } = resolveCommand(SYNONYMS.get(word) ?? word, rest);
+    const { command: found, args } = commands.resolve(SYNONYMS.get(word) ?? word, rest);
     command = found;
     if (asksForHelp(command, args)) {
-      context.stdout.write(helpOf(command));
+      context.stdout.write(commands.helpOf(command));
       return 0;
     }
     return await command.run(args, context);
   } catch (error) {
     const usage =
       error instanceof UsageError && command !== undefined
-        ? `${usageLine({ ...command, name: fullName(command) })}\n`
+        ? `${usageLine({ ...command, name: commands.fullName(command) })}\n`
         : "";
     context.stderr.write(`cluster-os: ${describe(error)}\n${usage}`);
     return error instanceof UsageError ? 2 : 1;

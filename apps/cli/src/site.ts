@@ -25,20 +25,19 @@ export async function findMachine(word: string | undefined, context: Context): P
   });
 }
 
-/** Throws on an installed node, where lab commands cannot work. */
-export function requireLab({ lab, program }: Context): void {
-  if (lab.isPossible) return;
-  throw new CommandError(
-    "this command or argument is only for a lab, and this cluster-os is installed on a node",
+/** The error of an installed package, which does not contain the lab. */
+export function needsCheckout(): CommandError {
+  return new CommandError(
+    "this command or argument is only for a lab, which needs a source checkout; this cluster-os is installed on a node",
     {
-      hint: `\`npx cluster-os\` in a source checkout; for this node, \`${program} status\` or \`${program} doctor\``,
+      hint: "`npx cluster-os` in a source checkout; for this node, `cluster-os status` or `cluster-os doctor`",
     },
   );
 }
 
 /** Resolves "m2", "2" or a node name to a lab machine. */
 export async function findLabMachine(word: string, context: Context): Promise<LabMachine> {
-  requireLab(context);
+  if (!context.lab.isPossible) throw needsCheckout();
   const machines = await context.lab.machines();
   if (machines.length === 0) {
     throw new CommandError(`there is no machine "${word}": the lab is down`, {

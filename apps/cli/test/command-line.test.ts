@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { COMMANDS } from "../src/commands.ts";
+import { COMMANDS } from "../src/lab/commands.ts";
 import { expectGolden, FakeLab, FakeMachine, MEMBERS, nodeStatus, type } from "./support.ts";
 
 describe("invalid command lines", () => {

@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import { execa } from "execa";
-import { COMMANDS } from "../src/commands.ts";
+import { COMMANDS } from "../src/lab/commands.ts";
 import { completionsOf } from "../src/completion.ts";
 import { type } from "./support.ts";
 

@@ -161,18 +161,6 @@ describe("cluster-os doctor", () => {
   });
 });
 
-describe("on a node", () => {
-  for (const line of ["up", "down", "kill m1", "start 2", "shell m1", "logs m1", "doctor m1"]) {
-    it(`${line} reports that it needs a lab`, async () => {
-      const lab = new FakeLab();
-      lab.isPossible = false;
-      const { exitCode, stderr } = await type(line, { lab, thisMachine: machine(1) });
-      expect(exitCode).to.equal(1);
-      expect(stderr).to.include("only for a lab").and.include("npx cluster-os");
-    });
-  }
-});
-
 describe("doctor parses", () => {
   it("systemctl show", () => {
     expect(

@@ -7,9 +7,9 @@ import { JUPYTER_CONSOLE_PATH } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
 import { expect } from "chai";
 import { execa } from "execa";
-import type { Context } from "../src/command.ts";
-import { forwardPage } from "../src/commands/open.ts";
-import { tunnel } from "../src/drivers/tunnel.ts";
+import type { LabContext } from "../src/lab/control.ts";
+import { forwardPage } from "../src/lab/commands/open.ts";
+import { tunnel } from "../src/lab/drivers/tunnel.ts";
 import { showFirstLogin } from "../src/jupyter/summary.ts";
 import { clusterStatus, FakeLab, FakeMachine, type } from "./support.ts";
 
@@ -26,9 +26,9 @@ function withJupyter(number: number): FakeMachine {
   return machine;
 }
 
-function contextOf(lab: FakeLab, lines: string[], isTerminal = false): Context {
+function contextOf(lab: FakeLab, lines: string[], isTerminal = false): LabContext {
   const stdout = { write: (line: string) => void lines.push(line), isTerminal };
-  return { lab, stdout, stderr: stdout, program: "cluster-os", pollMs: 1 } as unknown as Context;
+  return { lab, stdout, stderr: stdout, program: "cluster-os", pollMs: 1 } as unknown as LabContext;
 }
 
 describe("JupyterHub on the command line", function () {

@@ -2,15 +2,15 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
 import type { Command } from "../src/command.ts";
-import { fullName, GROUPS, helpOf } from "../src/commands.ts";
+import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
 
 const PAGE = join(import.meta.dirname, "../../../docs/reference/command-line.md");
 
 function section(command: Command): string {
-  const [usage = "", , summary = "", , ...details] = helpOf(command).trimEnd().split("\n");
+  const [usage = "", , summary = "", , ...details] = CHECKOUT_COMMANDS.helpOf(command).trimEnd().split("\n");
   const more = details.length === 0 ? [] : ["```text", ...details, "```", ""];
   return [
-    `### ${fullName(command)}`,
+    `### ${CHECKOUT_COMMANDS.fullName(command)}`,
     "",
     `\`${usage.replace("usage: ", "")}\``,
     "",
@@ -26,15 +26,16 @@ function commandLinePage(): string {
 
 # Command line
 
-On a node, run \`cluster-os\` or \`kubectl cluster-os\`. In a source checkout, run \`npx cluster-os\`. The lab's commands also work
-without the word \`lab\`: \`cluster-os up\` is \`cluster-os lab up\`.
+On a node, run \`cluster-os\` or \`kubectl cluster-os\`. In a source checkout, run \`npx cluster-os\`. The lab's commands exist only there,
+and also work without the word \`lab\`: \`cluster-os up\` is \`cluster-os lab up\`.
 
 Exit codes are 0 for success, 1 for failure and 2 for a usage error. \`kubectl\`, \`lab shell\` and \`lab logs\` return the exit code of
 the program that they run. For the output of \`-o json\`, see [JSON output](command-line-json.md) and the [local API](local-api.md).
 `;
-  return [head, ...GROUPS.flatMap(({ title, commands }) => [`## ${title}\n`, ...commands.map(section)])].join(
-    "\n",
-  );
+  return [
+    head,
+    ...CHECKOUT_COMMANDS.groups.flatMap(({ title, commands }) => [`## ${title}\n`, ...commands.map(section)]),
+  ].join("\n");
 }
 
 describe("the command-line reference", () => {

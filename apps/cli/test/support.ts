@@ -27,10 +27,12 @@ import {
 } from "@cluster-os/api";
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
-import type { Context, Output } from "../src/command.ts";
+import type { Output } from "../src/command.ts";
 import { readFileStart } from "../src/drivers/files.ts";
+import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
+import type { LabContext, LabControl, LabUpOptions } from "../src/lab/control.ts";
 import { runCommandLine } from "../src/run-command-line.ts";
-import type { Captured, LabControl, LabMachine, LabUpOptions, LogChoice, Machine } from "../src/machines.ts";
+import type { Captured, LabMachine, LogChoice, Machine } from "../src/machines.ts";
 
 export const NAMES = ["n-aaaaaaaaaa", "n-bbbbbbbbbb", "n-cccccccccc"] as const;
 export const NOW_MS = 1_700_000_000_000;
@@ -268,7 +270,7 @@ export async function type(
     columns: 60,
   });
   let seconds = 0;
-  const context: Context = {
+  const context: LabContext = {
     stdout: output("stdout"),
     stderr: output("stderr"),
     program: "cluster-os",
@@ -284,6 +286,7 @@ export async function type(
   const exitCode = await runCommandLine(
     line.split(" ").filter((word) => word !== ""),
     context,
+    CHECKOUT_COMMANDS,
   );
   return { exitCode, ...written };
 }

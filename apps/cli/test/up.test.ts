@@ -1,6 +1,6 @@
 import { parseConfigFile } from "@cluster-os/api";
 import { expect } from "chai";
-import { remember, describeChanges } from "../src/formation.ts";
+import { remember, describeChanges } from "../src/lab/formation.ts";
 import { openProgress } from "../src/output/progress.ts";
 import { clusterNodes, expectGolden, FakeLab, FakeMachine, NAMES, nodeStatus, type } from "./support.ts";
 

@@ -5,6 +5,8 @@ import type { Context } from "../command.ts";
 import type { Machine } from "../machines.ts";
 import { hasJupyter, readConsole, readJupyterHub } from "./read.ts";
 
+/** The default port of `open` on a lab's host. */
+export const OPEN_PORT = 8443;
 const FIRST_START_MS = 300_000;
 
 /** Empty if the package is not installed. */

@@ -17,7 +17,7 @@ import {
 } from "@cluster-os/api";
 import { systemRng } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "../../command.ts";
-import { OPEN_PORT } from "../open.ts";
+import { OPEN_PORT } from "../../jupyter/summary.ts";
 import type { UserApi } from "./api.ts";
 
 export interface IssuedLink {

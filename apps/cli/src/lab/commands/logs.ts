@@ -1,6 +1,6 @@
-import { parseWhole, parseWords } from "../arguments.ts";
-import type { Command } from "../command.ts";
-import { findLabMachine } from "../site.ts";
+import { parseWhole, parseWords } from "../../arguments.ts";
+import type { LabCommand } from "../control.ts";
+import { findLabMachine } from "../../site.ts";
 
 /**
  * A journalctl pattern for all Cluster-OS units, such as bootstrap, node-agent, the balancer and the image
@@ -8,7 +8,7 @@ import { findLabMachine } from "../site.ts";
  */
 const OURS = "cluster-os-*";
 
-export const logs: Command = {
+export const logs: LabCommand = {
   name: "logs",
   usage: "N [-f] [-n LINES] [--unit UNIT | --all]",
   summary: "show the logs of machine N, even if it is off",

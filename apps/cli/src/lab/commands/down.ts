@@ -1,8 +1,7 @@
-import { parseWords } from "../arguments.ts";
-import type { Command } from "../command.ts";
-import { requireLab } from "../site.ts";
+import { parseWords } from "../../arguments.ts";
+import type { LabCommand } from "../control.ts";
 
-export const down: Command = {
+export const down: LabCommand = {
   name: "down",
   usage: "",
   summary: "stop the lab and delete its machines",
@@ -10,7 +9,6 @@ export const down: Command = {
   async run(args, context) {
     const { lab, stdout } = context;
     parseWords(args, {});
-    requireLab(context);
     const wasThere = await lab.down();
     stdout.write(wasThere ? "the lab is down and its machines are deleted\n" : "the lab was down already\n");
     return 0;

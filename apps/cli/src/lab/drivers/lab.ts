@@ -13,23 +13,15 @@ import {
   type MachineResource,
 } from "@cluster-os/lab";
 import { describeError } from "@cluster-os/std";
-import { CommandError } from "../command.ts";
-import type {
-  Captured,
-  LabControl,
-  LabDriver,
-  LabMachine,
-  LabUpOptions,
-  LocalApi,
-  LogChoice,
-  RunOptions,
-} from "../machines.ts";
-import { buildLab } from "./repository.ts";
+import { CommandError } from "../../command.ts";
+import type { Captured, LabMachine, LocalApi, LogChoice, RunOptions } from "../../machines.ts";
+import type { LabControl, LabDriver, LabUpOptions } from "../control.ts";
+import { buildLab } from "./build.ts";
 import { tunnel } from "./tunnel.ts";
 
 export interface RealLabOptions {
-  /** The checkout in which the lab's artifacts are built. Undefined in an installed package. */
-  readonly repository: string | undefined;
+  /** The checkout in which the lab's artifacts are built. */
+  readonly repository: string;
   readonly env: NodeJS.ProcessEnv;
 }
 
@@ -41,14 +33,9 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
     ...(env["CLUSTER_OS_FAILED_SERVER_GRACE"] && {
       failedServerGrace: env["CLUSTER_OS_FAILED_SERVER_GRACE"],
     }),
-    isPossible: repository !== undefined,
+    isPossible: true,
     machines: async () => (await lab.machines()).map((machine) => new RealLabMachine(machine)),
     up: async ({ driver, nodes, config, lan, features, onStep }: LabUpOptions) => {
-      if (repository === undefined) {
-        throw new CommandError("the installed cluster-os cannot start a lab", {
-          hint: "run it from a checkout",
-        });
-      }
       // Validate before the build, which takes minutes.
       const choice = features ?? (env["CLUSTER_OS_FEATURES"] || undefined);
       const chosen = chooseFeatures(choice, await findFeatures(repository), driver);

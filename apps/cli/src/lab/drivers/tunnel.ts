@@ -1,6 +1,6 @@
 import { PassThrough, type Duplex } from "node:stream";
 import type { Machine } from "@cluster-os/lab";
-import { CommandError } from "../command.ts";
+import { CommandError } from "../../command.ts";
 
 /** The host has no route into the lab, so bytes go through a command in the machine. It ends when either side closes. */
 const RELAY = `exec 3<>"/dev/tcp/127.0.0.1/$1" || exit 1

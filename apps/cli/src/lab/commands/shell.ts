@@ -1,10 +1,11 @@
-import { parseWords, splitAtDashes } from "../arguments.ts";
-import { UsageError, type Command } from "../command.ts";
-import { findLabMachine, requireLab } from "../site.ts";
+import { parseWords, splitAtDashes } from "../../arguments.ts";
+import { UsageError } from "../../command.ts";
+import type { LabCommand } from "../control.ts";
+import { findLabMachine } from "../../site.ts";
 
 const LOGIN_SHELL = ["/bin/bash", "--login"];
 
-export const shell: Command = {
+export const shell: LabCommand = {
   name: "shell",
   usage: "N|laptop [-- COMMAND...]",
   summary: "open a shell on lab node N or on the laptop, or run a command there",
@@ -16,10 +17,7 @@ export const shell: Command = {
     const { before, after } = splitAtDashes(args);
     const { positionals } = parseWords(before, {}, { names: ["N"] });
     if (after?.length === 0) throw new UsageError("the command after -- is missing");
-    if (positionals[0] === "laptop") {
-      requireLab(context);
-      return context.lab.runOnLaptop(after ?? LOGIN_SHELL);
-    }
+    if (positionals[0] === "laptop") return context.lab.runOnLaptop(after ?? LOGIN_SHELL);
     const machine = await findLabMachine(positionals[0] ?? "", context);
     return machine.run(after ?? LOGIN_SHELL);
   },

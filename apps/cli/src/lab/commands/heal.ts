@@ -1,7 +1,7 @@
-import { parseWords } from "../arguments.ts";
-import type { Command } from "../command.ts";
+import { parseWords } from "../../arguments.ts";
+import type { LabCommand } from "../control.ts";
 
-export const heal: Command = {
+export const heal: LabCommand = {
   name: "heal",
   usage: "",
   summary: "remove a network partition",

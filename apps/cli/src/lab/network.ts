@@ -1,6 +1,6 @@
 import { DEFAULT_LAN, LabError, lanOf, type LanSettings } from "@cluster-os/lab";
-import { parseWhole } from "./arguments.ts";
-import { UsageError } from "./command.ts";
+import { parseWhole } from "../arguments.ts";
+import { UsageError } from "../command.ts";
 
 export interface NetworkFlags {
   readonly network?: string | undefined;

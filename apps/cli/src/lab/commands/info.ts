@@ -1,8 +1,9 @@
-import { parseWords } from "../arguments.ts";
-import { CommandError, type Command } from "../command.ts";
-import { findLabMachine, requireLab } from "../site.ts";
+import { parseWords } from "../../arguments.ts";
+import { CommandError } from "../../command.ts";
+import type { LabCommand } from "../control.ts";
+import { findLabMachine } from "../../site.ts";
 
-export const info: Command = {
+export const info: LabCommand = {
   name: "info",
   usage: "[N]",
   summary: "show the processes, logs and disks of the lab's machines",
@@ -11,7 +12,6 @@ export const info: Command = {
   ],
   async run(args, context) {
     const { positionals } = parseWords(args, {}, { names: ["N"], optional: 1 });
-    requireLab(context);
     const [word] = positionals;
     const machines =
       word === undefined ? await context.lab.machines() : [await findLabMachine(word, context)];

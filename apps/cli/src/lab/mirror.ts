@@ -1,14 +1,15 @@
 import { CLUSTER_CONFIGURATION_NAME } from "@cluster-os/api";
 import { waitFor } from "@cluster-os/std/drivers";
-import { CommandError, type Context } from "./command.ts";
-import { kubectlCommand } from "./kubectl.ts";
-import type { Machine } from "./machines.ts";
+import { CommandError } from "../command.ts";
+import type { LabContext } from "./control.ts";
+import { kubectlCommand } from "../kubectl.ts";
+import type { Machine } from "../machines.ts";
 
 const CHANNEL = "conda-forge";
 const TIMEOUT_MS = 120_000;
 
 /** For `up`: makes the router's copy of conda-forge the cluster's mirror, unless the cluster has mirrors. */
-export async function useLabMirror(server: Machine, context: Context): Promise<void> {
+export async function useLabMirror(server: Machine, context: LabContext): Promise<void> {
   const url = await context.lab.mirrorOf?.(CHANNEL);
   if (url === undefined) return;
   const kubectl = async (verb: string, ...options: readonly string[]): Promise<string> => {

@@ -1,8 +1,8 @@
-import { parseWords } from "../arguments.ts";
-import type { Command } from "../command.ts";
-import { findLabMachine } from "../site.ts";
+import { parseWords } from "../../arguments.ts";
+import type { LabCommand } from "../control.ts";
+import { findLabMachine } from "../../site.ts";
 
-export const kill: Command = {
+export const kill: LabCommand = {
   name: "kill",
   usage: "N",
   summary: "cut the power of machine N",

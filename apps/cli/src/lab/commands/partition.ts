@@ -1,8 +1,9 @@
-import { parseWords } from "../arguments.ts";
-import { UsageError, type Command, type Context } from "../command.ts";
-import { findLabMachine } from "../site.ts";
+import { parseWords } from "../../arguments.ts";
+import { UsageError } from "../../command.ts";
+import type { LabCommand, LabContext } from "../control.ts";
+import { findLabMachine } from "../../site.ts";
 
-export const partition: Command = {
+export const partition: LabCommand = {
   name: "partition",
   usage: "A|B",
   summary: "split the lab's network into isolated groups",
@@ -20,7 +21,7 @@ export const partition: Command = {
   },
 };
 
-async function parseGroups(text: string, context: Context): Promise<readonly (readonly number[])[]> {
+async function parseGroups(text: string, context: LabContext): Promise<readonly (readonly number[])[]> {
   const groups = await Promise.all(
     text.split("|").map(async (group) => {
       const words = group.split(",").map((word) => word.trim());

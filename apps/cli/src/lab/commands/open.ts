@@ -1,16 +1,15 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
-import { parseWhole, parseWords } from "../arguments.ts";
-import { CommandError, type Command, type Context } from "../command.ts";
-import { hasJupyter } from "../jupyter/read.ts";
-import { describeLogin } from "../jupyter/summary.ts";
-import type { LabMachine } from "../machines.ts";
-import { requireLab } from "../site.ts";
+import { parseWhole, parseWords } from "../../arguments.ts";
+import { CommandError } from "../../command.ts";
+import type { LabCommand, LabContext } from "../control.ts";
+import { hasJupyter } from "../../jupyter/read.ts";
+import { describeLogin, OPEN_PORT } from "../../jupyter/summary.ts";
+import type { LabMachine } from "../../machines.ts";
 
-export const OPEN_PORT = 8443;
 const HTTPS_PORT = 443;
 
-export const open: Command = {
+export const open: LabCommand = {
   name: "open",
   usage: "[--port N]",
   summary: "forward the lab's JupyterHub page to a loopback port of this host",
@@ -27,8 +26,7 @@ export const open: Command = {
   },
 };
 
-export async function forwardPage(port: number, context: Context): Promise<Server> {
-  requireLab(context);
+export async function forwardPage(port: number, context: LabContext): Promise<Server> {
   const { stdout, stderr, program } = context;
   const machine = await firstRunning(context);
   if (!(await hasJupyter(machine)))
@@ -54,7 +52,7 @@ export async function forwardPage(port: number, context: Context): Promise<Serve
   return server;
 }
 
-async function firstRunning({ lab, program }: Context): Promise<LabMachine> {
+async function firstRunning({ lab, program }: LabContext): Promise<LabMachine> {
   for (const machine of await lab.machines()) if (await machine.isRunning()) return machine;
   throw new CommandError("no lab machine is running", { hint: `${program} up` });
 }

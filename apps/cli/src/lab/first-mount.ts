@@ -1,7 +1,7 @@
 import { waitFor } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "../command.ts";
 import type { Machine } from "../machines.ts";
-import { hasStorage, readFilesystem, readReport } from "./read.ts";
+import { hasStorage, readFilesystem, readReport } from "../storage/read.ts";
 import { waitForServer } from "../kubectl.ts";
 
 const TIMEOUT_MS = 300_000;

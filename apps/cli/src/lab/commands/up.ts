@@ -1,19 +1,20 @@
 import { ConfigFileError, durationMs, parseConfigFile } from "@cluster-os/api";
 import { quantity } from "@cluster-os/std";
-import { clusterConfig } from "../cluster-config.ts";
-import { parseWhole, parseWords } from "../arguments.ts";
-import { UsageError, CommandError, type Command, type Context } from "../command.ts";
+import { clusterConfig } from "../../cluster-config.ts";
+import { parseWhole, parseWords } from "../../arguments.ts";
+import { UsageError, CommandError } from "../../command.ts";
+import type { LabCommand, LabContext, LabDriver, LabUpOptions } from "../control.ts";
 import { describeMachine, isFormed, readyNodes, remember, describeChanges } from "../formation.ts";
-import { showFirstLogin } from "../jupyter/summary.ts";
-import { kubectlCommand, listClusterNodes, pickServer, waitForServer } from "../kubectl.ts";
-import { useLabMirror } from "../lab-mirror.ts";
-import { parseLan } from "../lab-network.ts";
-import { openProgress, type Progress } from "../output/progress.ts";
+import { showFirstLogin } from "../../jupyter/summary.ts";
+import { kubectlCommand, listClusterNodes, pickServer, waitForServer } from "../../kubectl.ts";
+import { useLabMirror } from "../mirror.ts";
+import { parseLan } from "../network.ts";
+import { openProgress, type Progress } from "../../output/progress.ts";
 import { runMpiJob } from "../mpi-job.ts";
-import { observe, requireLab } from "../site.ts";
-import { waitForSharedHome } from "../storage/first-mount.ts";
-import type { LabDriver, LabMachine, LabUpOptions, Machine, Observation } from "../machines.ts";
-import { renderMesh } from "../views.ts";
+import { observe } from "../../site.ts";
+import { waitForSharedHome } from "../first-mount.ts";
+import type { LabMachine, Machine, Observation } from "../../machines.ts";
+import { renderMesh } from "../../views.ts";
 import { waitFor } from "@cluster-os/std/drivers";
 
 const MAX_NODES = 50;
@@ -36,7 +37,7 @@ interface Pace {
   readonly queriesEarly: boolean;
 }
 
-export const up: Command = {
+export const up: LabCommand = {
   name: "up",
   usage:
     "[--nodes N] [--driver nspawn|qemu] [--features LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
@@ -102,7 +103,6 @@ export const up: Command = {
       extraLines: values["config-line"] ?? [],
     });
     const { patience: timeoutScale = 1 } = checkConfig(config);
-    requireLab(context);
     const progress = openProgress(context.stdout, () => context.clock.now());
     const { features } = values;
     const options = {
@@ -161,7 +161,7 @@ function checkConfig(config: string): ReturnType<typeof parseConfigFile> {
 async function bootOrFind(
   options: Omit<LabUpOptions, "onStep">,
   progress: Progress,
-  context: Context,
+  context: LabContext,
 ): Promise<readonly LabMachine[]> {
   const { nodes } = options;
   const found = await context.lab.machines();
@@ -192,7 +192,7 @@ async function becomeReady(
     readonly timeoutMs: number;
     readonly pace: Pace;
     readonly progress: Progress;
-    readonly context: Context;
+    readonly context: LabContext;
   },
 ): Promise<void> {
   let last: readonly Observation[] = [];
@@ -221,7 +221,7 @@ async function becomeReady(
   if (death !== undefined) throw death;
 }
 
-function firstDeath(observations: readonly Observation[], { program }: Context): CommandError | undefined {
+function firstDeath(observations: readonly Observation[], { program }: LabContext): CommandError | undefined {
   const dead = observations.find(({ isRunning }) => !isRunning);
   if (dead === undefined) return undefined;
   const { machine, fault } = dead;
@@ -243,7 +243,7 @@ function tooSlow(
     cause,
     timeoutMs,
     context,
-  }: { readonly cause: unknown; readonly timeoutMs: number; readonly context: Context },
+  }: { readonly cause: unknown; readonly timeoutMs: number; readonly context: LabContext },
 ): CommandError {
   const slowest = last.find(({ status }) => status?.kubernetes.state !== "ready") ?? last[0];
   const states = last.map((observation) => `\n  ${describeMachine(observation)}`).join("");
@@ -257,7 +257,7 @@ function tooSlow(
   );
 }
 
-async function showCluster(server: Machine, context: Context): Promise<void> {
+async function showCluster(server: Machine, context: LabContext): Promise<void> {
   const { stdout } = context;
   const { mesh, name } = await (await server.api()).status();
   stdout.write("\n$ kubectl get clusternodes -o wide\n");
@@ -265,7 +265,7 @@ async function showCluster(server: Machine, context: Context): Promise<void> {
   if (mesh !== undefined) stdout.write(`\n${renderMesh(name, mesh, context.clock.wallTime())}`);
 }
 
-function suggest({ stdout, program }: Context): void {
+function suggest({ stdout, program }: LabContext): void {
   stdout.write(`
 Try next:
   ${program} status

@@ -1,0 +1,44 @@
+import type { LanSettings } from "@cluster-os/lab";
+import type { Command, Context } from "../command.ts";
+import type { LabMachine, LabView } from "../machines.ts";
+
+export interface LabContext extends Context {
+  readonly lab: LabControl;
+}
+
+export type LabCommand = Command<LabContext>;
+
+export interface LabUpOptions {
+  readonly driver: LabDriver;
+  readonly nodes: number;
+  /** The text of every machine's /etc/cluster-os/cluster-os.yaml. */
+  readonly config: string;
+  /** Adds a router and a laptop. Without it, nodes have only IPv6 link-local addresses. */
+  readonly lan?: LanSettings;
+  /** The feature packages to install: "all", "none", or names separated by commas. */
+  readonly features?: string;
+  /** Called after each completed step. */
+  readonly onStep: (what: string) => void;
+}
+
+/** The kind of lab machines: containers on this host's kernel, or virtual machines with their own. */
+export type LabDriver = "nspawn" | "qemu";
+
+/** This host's lab, which may be up or down. */
+export interface LabControl extends LabView {
+  /** The driver that `up` uses without --driver. */
+  readonly defaultDriver: LabDriver;
+  /** The default for --failed-server-grace, from the environment. */
+  readonly failedServerGrace?: string;
+  /** Builds any missing artifacts and boots the machines. */
+  up(options: LabUpOptions): Promise<readonly LabMachine[]>;
+  /** Splits the network into groups of machines. Unlisted machines form one more group. */
+  partition(groups: readonly (readonly number[])[]): Promise<void>;
+  heal(): Promise<void>;
+  /** Runs a program on the lab's laptop, on this terminal, and returns its exit code. */
+  runOnLaptop(argv: readonly string[]): Promise<number>;
+  /** The URL at which the lab's router serves a conda channel, if it does. */
+  mirrorOf?(channel: string): Promise<string | undefined>;
+  /** Returns whether there was anything to stop. */
+  down(): Promise<boolean>;
+}

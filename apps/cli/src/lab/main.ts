@@ -1,0 +1,10 @@
+/** The entry point of `npx cluster-os` in a checkout: a node's commands, and the lab's. */
+import { resolve } from "node:path";
+import { processContext } from "../drivers/process-context.ts";
+import { runCommandLine } from "../run-command-line.ts";
+import { CHECKOUT_COMMANDS } from "./commands.ts";
+import { realLab } from "./drivers/lab.ts";
+
+const lab = realLab({ repository: resolve(import.meta.dirname, "../../../.."), env: process.env });
+const context = { ...(await processContext(import.meta.dirname)), program: "npx cluster-os", lab };
+process.exitCode = await runCommandLine(process.argv.slice(2), context, CHECKOUT_COMMANDS);

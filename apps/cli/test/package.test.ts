@@ -1,0 +1,62 @@
+import { globSync, readFileSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { bundle } from "@cluster-os/tools/bundle";
+import { expect } from "chai";
+import { execa } from "execa";
+import { CommandTable } from "../src/commands.ts";
+import { COMMANDS } from "../src/lab/commands.ts";
+import { runCommandLine } from "../src/run-command-line.ts";
+import type { Context } from "../src/command.ts";
+
+describe("the cluster-os that nodes install", function () {
+  this.timeout(120_000);
+  let out: string;
+  const run = (...args: string[]) =>
+    execa(process.execPath, [join(out, "cli.js"), ...args], { reject: false });
+
+  before(async () => {
+    out = await mkdtemp(join(tmpdir(), "cli-bundle-"));
+    await bundle(join(import.meta.dirname, "../.."), ["cli"], out);
+  });
+  after(() => rm(out, { recursive: true }));
+
+  /** The source files in the bundle's files that match `pattern`. esbuild names each in a comment. */
+  function sourcesOf(pattern: string): string[] {
+    return globSync(join(out, pattern)).flatMap(
+      (file) => readFileSync(file, "utf8").match(/^\/\/ \S+\.ts$/gm) ?? [],
+    );
+  }
+
+  it("contains neither libs/lab nor the lab's commands", () => {
+    const sources = sourcesOf("**/*.js");
+    expect(sources.join()).to.include("src/commands/status.ts").and.include("libs/std/");
+    expect(sources.filter((source) => /\/lab(-pc)?\//.test(source))).to.deep.equal([]);
+  });
+
+  for (const line of ["lab up", "help kill", "doctor m1"])
+    it(`explains that \`${line}\` needs a checkout`, async () => {
+      const { exitCode, stderr } = await run(...line.split(" "));
+      expect(exitCode).to.equal(1);
+      expect(stderr).to.include("needs a source checkout").and.include("npx cluster-os");
+    });
+
+  it("explains this for every command that it lacks", async () => {
+    const installed = new CommandTable().all.map(({ name }) => name);
+    const lacking = COMMANDS.filter(({ name }) => !installed.includes(name));
+    expect(lacking).to.have.length(10);
+    for (const { name } of lacking) {
+      let printed = "";
+      const stderr = { write: (text: string) => void (printed += text) };
+      expect(await runCommandLine([name], { stderr } as unknown as Context), name).to.equal(1);
+      expect(printed).to.include("needs a source checkout");
+    }
+  });
+
+  it("completes only its own commands", async () => {
+    const script = `${(await run("completion", "bash")).stdout}
+COMP_WORDS=(cluster-os up) COMP_CWORD=1; _cluster_os; echo "\${COMPREPLY[@]}"`;
+    expect(await execa("bash", { input: script })).to.include({ stdout: "upgrade", stderr: "" });
+  });
+});
