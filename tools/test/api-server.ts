@@ -43,6 +43,8 @@ export interface KubectlResult {
 export interface ApiServer extends AsyncDisposable {
   readonly url: string;
   readonly caPem: string;
+  /** The path of the administrator's kubeconfig. */
+  readonly kubeconfig: string;
   /** The key that signs the tokens of ServiceAccounts. */
   readonly tokenKeyPem: string;
   readonly kubectl: (args: readonly string[], options?: KubectlOptions) => Promise<KubectlResult>;
@@ -93,6 +95,7 @@ export async function startApiServer(hyperkube: string): Promise<ApiServer> {
   return {
     url,
     caPem: await readFile(join(directory, "ca.crt"), "utf8"),
+    kubeconfig,
     tokenKeyPem: await readFile(join(directory, "service-accounts.key"), "utf8"),
     kubectl,
     signClient: (csrPem, seconds) => signClient(directory, csrPem, seconds),

@@ -1,8 +1,15 @@
-import { apiVersionOf, type ResourceDefinition } from "@cluster-os/api";
-import { ApiOutageError, isOutage, reasonOf } from "./api-outage.ts";
+/** Requests for objects that several commands make. */
+import { randomUUID } from "node:crypto";
+import { ClusterNode, NAMESPACE, type ClusterNodeObject, type ResourceDefinition } from "@cluster-os/api";
+import type { KubeObject, ObjectName, Resource } from "@cluster-os/kube";
+import { KubeError, when } from "@cluster-os/kube/error";
+import { pathOf, resourceOfDefinition, RESOURCES } from "@cluster-os/kube/resource";
+import { tryApi, type ApiCall } from "./api-call.ts";
 import { CommandError } from "./command.ts";
-import { ADMIN_KUBECONFIG } from "./kubectl.ts";
 import type { Machine } from "./machines.ts";
+
+/** Identifies the command that created an object. */
+const REQUEST_ANNOTATION = "cluster-os.dev/request-id";
 
 export interface ObjectQuery {
   readonly resource: ResourceDefinition;
@@ -14,16 +21,61 @@ export interface ObjectQuery {
   readonly timeoutSeconds?: number;
 }
 
-/** Reads a cluster-scoped object with a node's kubectl. Returns undefined if it or its CRD does not exist. */
-export async function readObject<T>(machine: Machine, query: ObjectQuery): Promise<T | undefined> {
-  const { resource, name, kubeconfig = ADMIN_KUBECONFIG, timeoutSeconds = 4 } = query;
-  const path = `/apis/${apiVersionOf(resource)}/${resource.plural}${name === undefined ? "" : `/${name}`}`;
-  const timeout = `--request-timeout=${timeoutSeconds}s`;
-  const { exitCode, stdout, stderr } = await machine.capture([
-    ...["kubectl", `--kubeconfig=${kubeconfig}`, timeout, "get", `--raw=${path}`],
-  ]);
-  if (exitCode === 0) return JSON.parse(stdout) as T;
-  if (stderr.includes("(NotFound)")) return undefined;
-  const Failure = isOutage(stderr) ? ApiOutageError : CommandError;
-  throw new Failure(`cannot read ${resource.plural}: ${reasonOf(stderr)}`);
+/** Reads a cluster-scoped object, without waiting for the API. Returns undefined if it or its CRD does not exist. */
+export function readObject<T>(machine: Machine, query: ObjectQuery): Promise<T | undefined> {
+  const { resource, name, kubeconfig, timeoutSeconds = 4 } = query;
+  const what = `read ${resource.plural}`;
+  const path = pathOf(resourceOfDefinition(resource), name === undefined ? {} : { name });
+  return tryApi(machine, { what, kubeconfig, timeoutSeconds }, (client) =>
+    client.request<T>(what, { method: "GET", path }).catch(when(({ isNotFound }) => isNotFound, undefined)),
+  );
+}
+
+/** Lists all ClusterNodes. Returns undefined while they cannot be read. */
+export async function listClusterNodes(server: Machine): Promise<readonly ClusterNodeObject[] | undefined> {
+  const query = { resource: ClusterNode, timeoutSeconds: 30 };
+  try {
+    return (await readObject<{ readonly items: readonly ClusterNodeObject[] }>(server, query))?.items;
+  } catch (error) {
+    if (error instanceof CommandError) return undefined;
+    throw error;
+  }
+}
+
+/** Returns a call that creates an object. When it is repeated, it accepts the object that its earlier attempt created. */
+export function creating<T extends KubeObject>(resource: Resource<T>, object: T): ApiCall<T> {
+  const id = randomUUID();
+  const { metadata } = object;
+  const annotations = { ...metadata.annotations, [REQUEST_ANNOTATION]: id };
+  return (client) =>
+    client
+      .create(resource, { ...object, metadata: { ...metadata, annotations } })
+      .catch(async (error: unknown) => {
+        if (!(error instanceof KubeError && error.isConflict)) throw error;
+        const live = await client.get(resource, metadata);
+        if (live.metadata.annotations?.[REQUEST_ANNOTATION] !== id) throw error;
+        return live;
+      });
+}
+
+/** Returns a call that deletes an object if it exists. It does not wait for finalizers. */
+export function deleting(resource: Resource<KubeObject>, object: ObjectName): ApiCall<void> {
+  return (client) =>
+    client
+      .delete(resource, object, { propagationPolicy: "Background" })
+      .catch(when(({ isNotFound }) => isNotFound, undefined));
+}
+
+/** Returns a call that sets an annotation of one of our ConfigMaps, or removes it with null. Its result is the line to print. */
+export function annotating(name: string, key: string, value: string | null): ApiCall<string> {
+  const patch = { metadata: { annotations: { [key]: value } } };
+  return async (client) => {
+    await client.patch(RESOURCES.configMap, { name, namespace: NAMESPACE }, patch);
+    return `configmap/${name} annotated\n`;
+  };
+}
+
+/** Returns the result of a write, or undefined if another writer was faster or an attempt without a response was applied. */
+export function unlessConflict<T>(write: Promise<T>): Promise<T | undefined> {
+  return write.catch(when(({ isConflict }) => isConflict, undefined));
 }

@@ -20,6 +20,13 @@ export function isMember({ clusterId, problems }: NodeStatus): boolean {
   return clusterId !== undefined && !problems.some(({ kind }) => EXCLUDED_KINDS.includes(kind));
 }
 
+/** Whether a server is about to be ready. Bootstrap reports `starting` while its API server fails the readiness check. */
+export function hasStartingServer(observations: readonly Observation[]): boolean {
+  return observations.some(
+    ({ status }) => status?.role === "server" && status.kubernetes.state === "starting" && isMember(status),
+  );
+}
+
 function rank(status: NodeStatus): number {
   return (
     Number(isMember(status)) * 4 + Number(status.role === "server") * 2 + Number(status.lifecycle === "serve")

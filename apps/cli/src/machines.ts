@@ -19,6 +19,7 @@ import type {
   UpgradeReport,
   UpgradeRequest,
 } from "@cluster-os/api";
+import type { KubeClient } from "@cluster-os/kube";
 
 /** The local API of a node's bootstrap. */
 export interface LocalApi {
@@ -60,6 +61,13 @@ export interface Captured {
   readonly stderr: string;
 }
 
+export interface KubeAccess {
+  /** A path on the machine. */
+  readonly kubeconfig: string;
+  /** The timeout of one request, on ordinary hardware. */
+  readonly timeoutMs: number;
+}
+
 /** The target of a command: a lab machine or the local host. */
 export interface Machine {
   /** "m1" in a lab. */
@@ -69,6 +77,8 @@ export interface Machine {
   fault?(): Promise<string | undefined>;
   /** Returns its local API. Throws if the machine is off. */
   api(): Promise<LocalApi>;
+  /** Returns a client that reaches the Kubernetes API from this machine. It needs no disposal. */
+  kubernetes(access: KubeAccess): Promise<KubeClient>;
   /** Runs a command on this process's terminal and returns its exit code. */
   run(argv: readonly string[], options?: RunOptions): Promise<number>;
   /** Runs a command and captures its output. */

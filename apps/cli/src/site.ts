@@ -1,7 +1,7 @@
-import { ApiOutageError, hasStartingServer } from "./api-outage.ts";
+import { ApiOutageError } from "./api-errors.ts";
 import { CommandError, type Context } from "./command.ts";
 import { waitForApi } from "./wait-for-api.ts";
-import { isMember } from "./best-informed.ts";
+import { hasStartingServer, isMember } from "./best-informed.ts";
 import type { LocalApi, Machine, LabMachine, Observation } from "./machines.ts";
 
 /** The target of the commands: the lab's machines if there is a lab, and otherwise the local host. */

@@ -1,9 +1,9 @@
 import { delay } from "@cluster-os/std/drivers";
-import { ApiOutageError } from "./api-outage.ts";
+import { ApiOutageError } from "./api-errors.ts";
 import { CommandError, type Context, type Output } from "./command.ts";
 
 const WAIT_SECONDS = 90;
-/** Each attempt starts kubectl, on machines that may be overloaded already. */
+/** The servers may be overloaded already. */
 const POLL_FACTOR = 4;
 
 /** A command makes many requests, but prints the waiting notice only once. */

@@ -1,85 +1,56 @@
+import type { HttpCall } from "@cluster-os/kube";
 import { expect } from "chai";
-import { isOutage } from "../src/api-outage.ts";
-import type { Captured, RunOptions } from "../src/machines.ts";
-import { FakeLab, FakeMachine, NAMES, nodeStatus, type } from "./support.ts";
+import { FakeLab, FakeMachine, NAMES, nodeStatus, NOT_FOUND, rejection, type } from "./support.ts";
 
-const URL = '"https://kubernetes.cluster-os.internal:7443/openapi/v2?timeout=30s"';
-const REFUSED = `error: failed to download openapi: Get ${URL}: dial tcp 127.0.0.1:7443: connect: connection refused`;
-const CUT_OFF = `error: error when creating "STDIN": Post ${URL}: EOF`;
-const EXISTS = 'Error from server (AlreadyExists): clusterusers "ada" already exists';
-const NO_TYPE = 'error: the server doesn\'t have a resource type "clusterusers"';
+const REFUSED = new Error("connection refused");
+const CUT_OFF = new Error("socket hang up");
+const EXISTS = rejection(409, "AlreadyExists", 'clusterusers "ada" already exists');
 const NOTICE = "Waiting up to 90 s for the Kubernetes API ...\n";
 const STARTING = { kubernetes: { state: "starting", epoch: 0 } } as const;
+const OBJECT = { metadata: { resourceVersion: "1" } };
 
-const ok = (output: object | string = ""): Captured => ({
-  exitCode: 0,
-  stdout: typeof output === "string" ? output : JSON.stringify(output),
-  stderr: "",
-});
-const failed = (stderr: string): Captured => ({ exitCode: 1, stdout: "", stderr });
-
-/** A lab with one server, whose kubectl is handled by `respond`. */
-function labWith(respond: (request: string, input: string) => Captured): {
-  lab: FakeLab;
-  machine: FakeMachine;
-} {
+/** A lab with one server, whose Kubernetes API is played by `respond`. */
+function labWith(respond: (call: HttpCall) => object): { lab: FakeLab; machine: FakeMachine } {
   const machine = new FakeMachine(1);
-  machine.capture = (argv, { input }: RunOptions = {}) => {
-    const request = argv.slice(2).join(" ");
-    machine.ran.push(request);
-    return Promise.resolve(respond(request, typeof input === "string" ? input : ""));
+  machine.respond = (call) => {
+    machine.ran.push(call.path);
+    return respond(call);
   };
   return { lab: new FakeLab(machine), machine };
 }
 
-describe("isOutage", () => {
-  for (const stderr of [
-    REFUSED,
-    CUT_OFF,
-    `${REFUSED} - error from a previous attempt: EOF`,
-    "The connection to the server 127.0.0.1:7443 was refused - did you specify the right host or port?",
-    "Unable to connect to the server: net/http: TLS handshake timeout",
-    "Unable to connect to the server: context deadline exceeded",
-    "Error from server: etcdserver: leader changed",
-    "Error from server (ServiceUnavailable): the server is currently unable to handle the request",
-    `${REFUSED}\n${NO_TYPE}\n`,
-  ])
-    it(`accepts ${JSON.stringify(stderr)}`, () => expect(isOutage(stderr)).to.equal(true));
-
-  for (const stderr of [
-    "",
-    EXISTS,
-    NO_TYPE,
-    `${REFUSED}\n${EXISTS}`,
-    'The ClusterUser "ada" is invalid: spec.fullName: Invalid value: "connection refused"',
-    "error: open /etc/kubernetes/admin.conf: permission denied",
-  ])
-    it(`rejects ${JSON.stringify(stderr)}`, () => expect(isOutage(stderr)).to.equal(false));
-});
-
 describe("commands during an outage of the API", () => {
   for (const line of [`uncordon ${NAMES[1]}`, "pause", "resume"])
-    it(`\`${line}\` waits, prints one notice, and outputs only kubectl's result`, async () => {
-      const responses = [failed(CUT_OFF), failed(REFUSED)];
-      const { lab, machine } = labWith(() => responses.shift() ?? ok("changed\n"));
+    it(`\`${line}\` waits, prints one notice, and outputs only its result`, async () => {
+      const responses = [
+        CUT_OFF,
+        REFUSED,
+        rejection(429, "TooManyRequests"),
+        rejection(503, "ServiceUnavailable"),
+        rejection(500, "", "etcdserver: leader changed"),
+      ];
+      const { lab, machine } = labWith(() => responses.shift() ?? OBJECT);
       machine.queuedResponses.push(nodeStatus(1, STARTING), nodeStatus(1, STARTING), nodeStatus(1));
       const { exitCode, stdout, stderr } = await type(line, { lab });
-      expect({ exitCode, stdout }).to.deep.equal({ exitCode: 0, stdout: "changed\n" });
+      expect(exitCode).to.equal(0);
+      expect(stdout).to.match(/^\S+ (patched|annotated).*\n$/);
       expect(stderr.replace(/^Autopilot .*\n/m, "")).to.equal(NOTICE);
     });
 
   it("gives up after 90 s, with the last reason", async () => {
-    const { lab, machine } = labWith(() => failed(REFUSED));
+    const { lab, machine } = labWith(() => REFUSED);
     const { exitCode, stdout, stderr } = await type("user add ada", { lab, secondsPerClockRead: 30 });
     expect({ exitCode, stdout }).to.deep.equal({ exitCode: 1, stdout: "" });
-    expect(stderr).to.include(`unavailable for 90 s: ${REFUSED}`).and.include("try: cluster-os doctor");
+    expect(stderr)
+      .to.match(/unavailable for 90 s: .*connection refused/)
+      .and.include("try: cluster-os doctor");
     expect(machine.ran).to.have.length(4);
   });
 
   it("fails at once on a worker, in a stopped lab, and if the API rejects the request", async () => {
     const thisMachine = new FakeMachine(2, nodeStatus(2, { ...STARTING, role: "worker" }));
     const stopped = new FakeLab(Object.assign(new FakeMachine(1), { on: false }));
-    const { lab } = labWith(() => failed("Error from server (Forbidden): no"));
+    const { lab } = labWith(() => rejection(403, "Forbidden", "connection refused"));
     for (const site of [{ thisMachine }, { lab: stopped }, { lab }]) {
       const { exitCode, stderr } = await type("user add ada", site);
       expect(exitCode).to.equal(1);
@@ -89,7 +60,7 @@ describe("commands during an outage of the API", () => {
 
   for (const line of ["status", "doctor", "kubectl get nodes"])
     it(`\`${line}\` does not wait`, async () => {
-      const { lab, machine } = labWith(() => failed(REFUSED));
+      const { lab, machine } = labWith(() => REFUSED);
       machine.response = nodeStatus(1, STARTING);
       expect((await type(line, { lab })).stderr).not.to.include(NOTICE);
     });
@@ -97,14 +68,12 @@ describe("commands during an outage of the API", () => {
   /** The first create gets no response. `store` returns the object that exists afterwards. */
   function interruptedCreate(store: (sent: object) => object): { lab: FakeLab } {
     let stored: object | undefined;
-    return labWith((request, input) => {
-      if (request.includes("jupyterhubs")) return failed("Error from server (NotFound): not found");
-      if (request.startsWith("get secret")) return ok();
-      if (request.startsWith("get"))
-        return ok(request.includes(" ada ") ? stored : { items: stored ? [stored] : [] });
-      if (stored) return failed(EXISTS);
-      stored = store(JSON.parse(input) as object);
-      return failed(CUT_OFF);
+    return labWith(({ method, path, body }) => {
+      if (!path.includes("clusterusers")) return NOT_FOUND;
+      if (method === "GET") return path.endsWith("/ada") ? stored! : { items: stored ? [stored] : [] };
+      if (stored) return EXISTS;
+      stored = store(body as object);
+      return CUT_OFF;
     });
   }
 
@@ -126,12 +95,11 @@ describe("commands during an outage of the API", () => {
   it("`image remove` succeeds if its unanswered request removed the image", async () => {
     const name = "example.org/app:1";
     let importedImages = [{ name }];
-    const patches = [failed(CUT_OFF), failed("Error from server (Conflict): the object has been modified")];
-    const { lab } = labWith((request) => {
-      if (request.startsWith("get"))
-        return ok({ metadata: { resourceVersion: "1" }, spec: { importedImages } });
+    const patches = [CUT_OFF, rejection(409, "Conflict")];
+    const { lab } = labWith(({ method }) => {
+      if (method === "GET") return { ...OBJECT, spec: { importedImages } };
       importedImages = [];
-      return patches.shift() ?? ok();
+      return patches.shift() ?? { ...OBJECT, spec: {} };
     });
     expect(await type(`image remove ${name}`, { lab })).to.include({
       exitCode: 0,
@@ -142,7 +110,7 @@ describe("commands during an outage of the API", () => {
   it("`dissolve` does not repeat its request in the cluster that the node has joined", async () => {
     const { lab, machine } = labWith(() => {
       machine.response = nodeStatus(1, { clusterId: "f".repeat(32) });
-      return failed(CUT_OFF);
+      return CUT_OFF;
     });
     machine.response = nodeStatus(1, { problems: [{ kind: "other-cluster", message: "discovered" }] });
     expect((await type("dissolve m1 --yes", { lab })).exitCode).to.equal(0);
@@ -150,13 +118,13 @@ describe("commands during an outage of the API", () => {
   });
 
   for (const [cause, probe, exitCode] of [
-    ["an outage", failed(REFUSED), 0],
-    ["another error", ok(), 1],
+    ["an outage", REFUSED, 0],
+    ["another error", OBJECT, 1],
   ] as const)
     it(`\`drain\` exits with ${exitCode} after ${cause} during the eviction`, async () => {
-      const { lab, machine } = labWith((request) => {
-        if (request.includes("sharedfilesystems")) return failed("Error from server (NotFound): not found");
-        return request.startsWith("get node") ? probe : ok();
+      const { lab, machine } = labWith(({ path }) => {
+        if (path.includes("sharedfilesystems")) return NOT_FOUND;
+        return path.startsWith("/api/v1/nodes/") ? probe : OBJECT;
       });
       const voters = [{ index: 1, name: NAMES[0], healthy: true }];
       machine.response = nodeStatus(1, { controlPlane: { voters, learners: [] } });

@@ -17,14 +17,13 @@ function server(number: number, autopilot: Partial<AutopilotStatus> = {}, voters
   });
 }
 
-const PATCH = `kubectl --kubeconfig=/etc/kubernetes/admin.conf patch clusternode ${SECOND} --type=merge --patch=`;
+const PATCH = `patch clusternodes/${SECOND} `;
 const patchCommand = (retiring: string | null, unschedulable: true | null) =>
   PATCH +
   JSON.stringify({
     metadata: { labels: { "cluster-os.dev/retiring": retiring } },
     spec: { unschedulable },
-  }) +
-  " --request-timeout=30s";
+  });
 const EVICT = `kubectl --kubeconfig=/etc/kubernetes/admin.conf drain ${SECOND} --ignore-daemonsets --delete-emptydir-data --timeout=300s`;
 
 describe("cluster-os leave", () => {
@@ -156,13 +155,13 @@ describe("cluster-os drain", () => {
     expect(machine.ran).to.deep.equal([patchCommand(null, null)]);
   });
 
-  it("stops if kubectl fails", async () => {
+  it("stops if the API rejects the cordon", async () => {
     const machine = server(1);
     machine.exitCode = 1;
     const { exitCode, stderr } = await type(`drain ${SECOND}`, { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(1);
     expect(machine.ran).to.have.length(1);
-    expect(stderr).to.include("kubectl patch failed with exit code 1");
+    expect(stderr).to.include(`cannot cordon ${SECOND}: Error from server (Forbidden)`);
   });
 });
 
@@ -171,7 +170,7 @@ describe("cluster-os pause and resume", () => {
     ["pause", "Autopilot pauses"],
     ["resume", "Autopilot resumes"],
   ] as const)
-    it(`${command} confirms the change, unless kubectl fails`, async () => {
+    it(`${command} confirms the change, unless the API rejects it`, async () => {
       const machine = server(1);
       expect((await type(command, { lab: new FakeLab(machine) })).stderr).to.include(message);
       machine.exitCode = 1;

@@ -2,7 +2,7 @@ import { expect } from "chai";
 import { FakeLab, FakeMachine, nodeStatus, type } from "./support.ts";
 
 const ANNOTATE =
-  "kubectl --kubeconfig=/etc/kubernetes/admin.conf --namespace=cluster-os annotate --overwrite configmap cluster-merger cluster-os.dev/given-up=by-hand --request-timeout=30s";
+  'patch configmaps/cluster-merger {"metadata":{"annotations":{"cluster-os.dev/given-up":"by-hand"}}}';
 
 function server(...problems: readonly string[]): FakeMachine {
   const status = nodeStatus(1);

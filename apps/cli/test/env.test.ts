@@ -4,6 +4,7 @@ import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools
 import { expect } from "chai";
 import type { RunOptions } from "../src/machines.ts";
 import { captureIn, ID, makeBundle, useDirectory } from "./env-fixtures.ts";
+import { directly } from "./real-api.ts";
 import { expectGolden, FakeLab, FakeMachine, type } from "./support.ts";
 
 const FILE = "dependencies:\n  - numpy\n";
@@ -53,18 +54,16 @@ describe("env: progress and status", () => {
   /** A lab whose API returns these statuses in turn, and then the last one. Undefined is an outage. */
   function labWith(...statuses: (object | undefined)[]) {
     const server = new FakeMachine(1);
-    const { capture } = server;
     server.hasEnvironments = true;
-    server.capture = (argv) => {
-      const answer = (value: object) =>
-        Promise.resolve({ exitCode: 0, stdout: JSON.stringify(value), stderr: "" });
-      if (argv.includes(ENVIRONMENTS_REPORT_PATH)) return answer({ images: [], defaults: { science: ID } });
-      if (!argv.join().includes("softwareenvironments")) return capture(argv);
+    server.outputs.set(
+      `cat ${ENVIRONMENTS_REPORT_PATH}`,
+      JSON.stringify({ images: [], defaults: { science: ID } }),
+    );
+    server.respond = () => {
       const status = statuses.length > 1 ? statuses.shift() : statuses[0];
-      if (status === undefined)
-        return Promise.resolve({ exitCode: 1, stdout: "", stderr: "connection refused" });
+      if (status === undefined) return new Error("connection refused");
       const metadata = { name: "science", generation: 2 };
-      return answer({ items: [{ metadata, status: { observedGeneration: 2, ...status } }] });
+      return { items: [{ metadata, status: { observedGeneration: 2, ...status } }] };
     };
     return { lab: new FakeLab(server), secondsPerClockRead: 10 };
   }
@@ -103,7 +102,7 @@ describe("env: progress and status", () => {
   });
 });
 
-describe("env: with kubectl and a real API server", function () {
+describe("env: with a real API server", function () {
   this.timeout(400_000);
   const file = useDirectory();
   let api: ApiServer;
@@ -128,13 +127,9 @@ describe("env: with kubectl and a real API server", function () {
     const server = new FakeMachine(1);
     const { capture } = server;
     server.hasEnvironments = hasPackage;
-    server.capture = async (argv: readonly string[], options: RunOptions = {}) => {
-      if (argv[0] === "ls") return capture(argv);
-      if (argv[0] !== "kubectl") return captureIn(file(""))(argv, options);
-      const input = typeof options.input === "string" ? { input: JSON.parse(options.input) as unknown } : {};
-      const { isDone, stdout, stderr } = await api.kubectl(argv.slice(2), input);
-      return { exitCode: isDone ? 0 : 1, stdout, stderr };
-    };
+    server.kubernetes = directly(api);
+    server.capture = (argv: readonly string[], options: RunOptions = {}) =>
+      argv[0] === "ls" ? capture(argv) : captureIn(file(""))(argv, options);
     const { stdout, stderr } = await type(`env ${line}`, { lab: new FakeLab(server) });
     return stderr + stdout;
   }

@@ -1,16 +1,15 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
-import type { Readable, Writable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import { JUPYTER_CONSOLE_PATH } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
 import { expect } from "chai";
-import { execa } from "execa";
 import type { LabContext } from "../src/lab/control.ts";
 import { forwardPage } from "../src/lab/commands/open.ts";
 import { tunnel } from "../src/lab/drivers/tunnel.ts";
 import { showFirstLogin } from "../src/jupyter/summary.ts";
+import { LOCAL_MACHINE } from "./real-api.ts";
 import { clusterStatus, FakeLab, FakeMachine, type } from "./support.ts";
 
 const SHOWN = { url: "https://cluster-os.local", caFingerprint: "AB:CD", setupCode: "7K2M-Q9XD-04TB-HW5E" };
@@ -19,10 +18,9 @@ const portOf = (server: Server) => (server.address() as AddressInfo).port;
 function withJupyter(number: number): FakeMachine {
   const machine = Object.assign(new FakeMachine(number), { hasJupyter: true, cluster: clusterStatus() });
   machine.outputs.set(`cat ${JUPYTER_CONSOLE_PATH}`, JSON.stringify(SHOWN));
-  machine.outputs.set(
-    "kubectl",
-    JSON.stringify({ status: { conditions: [{ type: "Ready", status: "True" }] } }),
-  );
+  machine.objects.set("/jupyterhubs/default", {
+    status: { conditions: [{ type: "Ready", status: "True" }] },
+  });
   return machine;
 }
 
@@ -40,6 +38,7 @@ describe("JupyterHub on the command line", function () {
       "JupyterHub: https://cluster-os.local, ready\n  CA SHA-256: AB:CD\n  Setup code: 7K2M-Q9XD-04TB-HW5E",
     );
     thisMachine.outputs.clear();
+    thisMachine.objects.clear();
     expect((await type("status", { thisMachine })).stdout).to.include("not run as root");
   });
 
@@ -74,12 +73,6 @@ describe("JupyterHub on the command line", function () {
 
 describe("the tunnel of open", function () {
   this.timeout(120_000);
-  const machine = {
-    name: "m1",
-    exec: ([program = "", ...args]: string[], { stdin, stdout }: { stdin: Readable; stdout: Writable }) =>
-      execa(program, args, { stdin: [stdin, "pipe"], stdout: [stdout, "pipe"], reject: false }),
-  };
-
   /** Runs `browser` on a connection that leads to `serve`, and waits for the relay to end. */
   async function through(serve: (socket: Socket) => void, browser: (socket: Socket) => Promise<void>) {
     await using target = createServer((socket) => serve(socket.on("error", () => undefined)));
@@ -88,7 +81,7 @@ describe("the tunnel of open", function () {
     const client = connect(portOf(front), "127.0.0.1");
     const [socket] = (await once(front, "connection")) as [Socket];
     socket.on("error", () => socket.destroy());
-    await Promise.all([tunnel(machine as never, portOf(target), socket), browser(client)]);
+    await Promise.all([tunnel(LOCAL_MACHINE, portOf(target), socket), browser(client)]);
   }
 
   it("delivers every byte before the server's close", async () => {

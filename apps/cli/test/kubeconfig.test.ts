@@ -15,7 +15,8 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
 import { requireKubectlSuccess } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
-import type { Captured, RunOptions } from "../src/machines.ts";
+import type { Captured } from "../src/machines.ts";
+import { throughRelay } from "./real-api.ts";
 import { FakeLab, FakeMachine, NAMES, type } from "./support.ts";
 
 describe("cluster-os kubeconfig", () => {
@@ -44,12 +45,9 @@ describe("cluster-os kubeconfig, on a real API server", function () {
   /** The result of the program api-address. */
   let network: Captured;
 
-  machine.capture = async ([program, , ...args]: readonly string[], { input }: RunOptions = {}) => {
+  machine.capture = async ([program, , ...args]: readonly string[]) => {
     if (program !== "kubectl") return network;
-    const { isDone, ...output } = await api.kubectl(
-      args.filter((arg) => !arg.startsWith("--server=")),
-      typeof input === "string" ? { input: JSON.parse(input) as unknown } : {},
-    );
+    const { isDone, ...output } = await api.kubectl(args.filter((arg) => !arg.startsWith("--server=")));
     return { exitCode: Number(!isDone), ...output };
   };
   const run = (args: string) => type(`kubeconfig ${args}`, { lab: new FakeLab(machine) });
@@ -75,6 +73,7 @@ describe("cluster-os kubeconfig, on a real API server", function () {
       return this.skip();
     }
     api = await startApiServer(found.path);
+    machine.kubernetes = throughRelay(api);
     await kubectl("create -f -", baseObjects());
     await kubectl("wait crd --all --for=condition=Established");
     await kubectl("create -f -", [
@@ -125,6 +124,7 @@ describe("cluster-os kubeconfig, on a real API server", function () {
     ]);
     expect((await readSpec()).openPorts).to.deep.equal(["80/tcp", "16443/tcp"]);
     expect(await listPods(stdout)).to.contain("No resources found in user-ada");
+    await kubectl("get mutatingadmissionpolicy,mutatingadmissionpolicybinding cluster-os-user-pods");
     await run("--user ada --revoke");
     network = { ...network, stdout: "192.0.2.101\n" };
     const next = (await run("--user ada")).stdout;
@@ -153,6 +153,17 @@ describe("cluster-os kubeconfig, on a real API server", function () {
     };
     expect(await listPods(issuedHoursAgo(1))).to.contain("No resources found");
     expect(await listPods(issuedHoursAgo(3))).to.contain("You must be logged in");
+  });
+
+  it("issues no token until the operator has granted the access", async () => {
+    await kubectl("create -f -", clusterUserObject("eve", {}));
+    await setStatus("clusteruser eve", { uid: 10_001 });
+    const { stdout, stderr } = await type("kubeconfig --user eve", {
+      lab: new FakeLab(machine),
+      secondsPerClockRead: 30,
+    });
+    expect(stdout).to.equal("");
+    expect(stderr).to.contain("has not granted the access");
   });
 
   it("without a lease, warns and uses the servers' own addresses", async () => {

@@ -35,6 +35,11 @@ describe("the cluster-os that nodes install", function () {
     expect(sources.filter((source) => /\/lab(-pc)?\//.test(source))).to.deep.equal([]);
   });
 
+  it("loads the Kubernetes client only on first use", () => {
+    expect(sourcesOf("chunks/kube-client-*.js").join()).to.include("libs/kube/src/client/client.ts");
+    expect(readFileSync(join(out, "cli.js"), "utf8")).not.to.match(/(from|import) "[^"]*kube-client-/);
+  });
+
   for (const line of ["lab up", "help kill", "doctor m1"])
     it(`explains that \`${line}\` needs a checkout`, async () => {
       const { exitCode, stderr } = await run(...line.split(" "));

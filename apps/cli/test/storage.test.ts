@@ -104,8 +104,10 @@ describe("status with shared storage", () => {
 describe("up with shared storage", () => {
   it("waits for the shared /home", async () => {
     const machines = [1, 2, 3].map((number) => new FakeMachine(number));
-    for (const machine of machines)
-      Object.assign(machine, { storageReport: MOUNTED, captured: clusterNodes(3) });
+    for (const machine of machines) {
+      machine.storageReport = MOUNTED;
+      machine.objects.set("/clusternodes", clusterNodes(3));
+    }
     const { stdout } = await type("up", { lab: new FakeLab(...machines) });
     expect(stdout).to.include("/home and /shared are mounted on m1, m2, m3");
   });
@@ -114,10 +116,8 @@ describe("up with shared storage", () => {
 describe("doctor's advice", () => {
   const examine = async (resources: object) => {
     const { lab, machine } = cluster();
-    const get = "kubectl --kubeconfig=/etc/kubernetes/admin.conf --request-timeout=4s get";
-    const api = `${get} --raw=/apis/cluster-os.dev/v1alpha1`;
-    machine.outputs.set(`${api}/clusternodes`, '{"items":[]}');
-    machine.outputs.set(`${api}/slurmclusters/default`, JSON.stringify({ spec: { resources } }));
+    machine.objects.set("/clusternodes", { items: [] });
+    machine.objects.set("/slurmclusters/default", { spec: { resources } });
     return DoctorReport.parse(JSON.parse((await type("doctor -o json", { lab })).stdout))[0];
   };
 

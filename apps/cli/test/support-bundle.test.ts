@@ -74,6 +74,7 @@ describe("cluster-os support-bundle", function () {
     return {
       name: fake.name,
       isRunning: () => Promise.resolve(true),
+      kubernetes: fake.kubernetes,
       run: () => Promise.resolve(0),
       capture: ([program = "", ...args]) =>
         Promise.resolve({

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Duplex } from "node:stream";
+import { Readable, type Duplex } from "node:stream";
 import type {
   AuditResponse,
   ClusterStatus,
@@ -25,6 +25,7 @@ import {
   STORAGE_AGENT_PATH,
   STORAGE_REPORT_PATH,
 } from "@cluster-os/api";
+import { KubeClient, type HttpCall } from "@cluster-os/kube";
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Output } from "../src/command.ts";
@@ -32,10 +33,17 @@ import { readFileStart } from "../src/drivers/files.ts";
 import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
 import type { LabContext, LabControl, LabUpOptions } from "../src/lab/control.ts";
 import { runCommandLine } from "../src/run-command-line.ts";
-import type { Captured, LabMachine, LogChoice, Machine } from "../src/machines.ts";
+import type { Captured, KubeAccess, LabMachine, LogChoice, Machine } from "../src/machines.ts";
 
 export const NAMES = ["n-aaaaaaaaaa", "n-bbbbbbbbbb", "n-cccccccccc"] as const;
 export const NOW_MS = 1_700_000_000_000;
+
+/** The body of an error response of the Kubernetes API. */
+export function rejection(code: number, reason: string, message = "rejected"): object {
+  return { kind: "Status", code, reason, message };
+}
+
+export const NOT_FOUND = rejection(404, "NotFound");
 
 /** A machine whose responses a test configures. */
 export class FakeMachine implements LabMachine {
@@ -70,7 +78,7 @@ export class FakeMachine implements LabMachine {
   };
   /** The report of storage-agent. Undefined: the package is not installed. */
   storageReport: object | undefined;
-  /** The SharedFilesystem at each read; the last one repeats. An error is what kubectl prints. */
+  /** The SharedFilesystem at each read; the last one repeats. An error is a failed connection. */
   filesystems: (object | Error)[] = [];
   /** Whether the package cluster-os-jupyter is installed. */
   hasJupyter = false;
@@ -78,6 +86,8 @@ export class FakeMachine implements LabMachine {
   hasEnvironments = false;
   /** The output of commands, by prefix. Other commands return `captured`. */
   readonly outputs = new Map<string, string>();
+  /** What the Kubernetes API returns, by the end of the path. */
+  readonly objects = new Map<string, object>();
 
   constructor(number: number, response: NodeStatus | Error = nodeStatus(number)) {
     this.number = number;
@@ -149,9 +159,31 @@ export class FakeMachine implements LabMachine {
     this.ran.push(argv.join(" "));
     for (const [words, stdout] of this.outputs)
       if (argv.join(" ").startsWith(words)) return Promise.resolve({ exitCode: 0, stdout, stderr: "" });
-    if (argv.includes("patch") || argv.includes("annotate"))
-      return Promise.resolve({ exitCode: this.exitCode, stdout: "", stderr: "" });
     return Promise.resolve(this.captured);
+  };
+  kubernetes = (_access: KubeAccess): Promise<KubeClient> => {
+    const open = (call: HttpCall) => {
+      const body = this.respond(call);
+      if (body instanceof Error) return Promise.reject(body);
+      const head = {
+        statusCode: (body as { code?: number }).code ?? 200,
+        headers: { "content-type": "application/json" },
+      };
+      return Promise.resolve(Object.assign(Readable.from([Buffer.from(JSON.stringify(body))]), head));
+    };
+    const server = "https://api.example.org";
+    return Promise.resolve(new KubeClient({ server }, { transport: { server, open, close: () => {} } }));
+  };
+  /** Plays the Kubernetes API. An error is a failed connection. Patches are recorded in `ran`, and fail with `exitCode`. */
+  respond = ({ method, path, body }: HttpCall): object => {
+    if (method === "PATCH") {
+      this.ran.push(`patch ${path.split("/").slice(-2).join("/")} ${JSON.stringify(body)}`);
+      return this.exitCode === 0 ? { metadata: { resourceVersion: "2" } } : rejection(403, "Forbidden");
+    }
+    if (path.endsWith("/sharedfilesystems/default"))
+      return (this.filesystems.length > 1 ? this.filesystems.shift() : this.filesystems[0]) ?? NOT_FOUND;
+    if (path.includes("/clusternodes/")) return { metadata: { resourceVersion: "1" } };
+    return [...this.objects].find(([end]) => path.endsWith(end))?.[1] ?? NOT_FOUND;
   };
   lastNodeName = (): Promise<string | undefined> => Promise.resolve(NAMES[this.number - 1]);
   connect = (port: number, socket: Duplex): Promise<void> =>
@@ -166,14 +198,11 @@ export class FakeMachine implements LabMachine {
     Promise.resolve(void this.ran.push(JSON.stringify(choice))).then(() => 0);
 
   #storage(path: string): Captured | undefined {
-    const answer = (stdout: string | undefined, stderr = ""): Captured =>
-      stdout === undefined ? { exitCode: 1, stdout: "", stderr } : { exitCode: 0, stdout, stderr: "" };
+    const answer = (stdout: string | undefined): Captured =>
+      stdout === undefined ? { exitCode: 1, stdout: "", stderr: "" } : { exitCode: 0, stdout, stderr: "" };
     if (path === STORAGE_AGENT_PATH) return answer(this.storageReport && path);
     if (path === STORAGE_REPORT_PATH) return answer(JSON.stringify(this.storageReport));
-    if (!path.endsWith("/sharedfilesystems/default")) return undefined;
-    const next = this.filesystems.length > 1 ? this.filesystems.shift() : this.filesystems[0];
-    if (next instanceof Error) return answer(undefined, next.message);
-    return answer(JSON.stringify(next), "Error from server (NotFound): not found");
+    return undefined;
   }
 
   #release(...ran: readonly string[]): Promise<ReleaseReport> {
@@ -384,13 +413,13 @@ export const MEMBERS: MemberList = [
   },
 ];
 
-/** kubectl's list of ClusterNodes, of which the first `ready` are Ready. */
-export function clusterNodes(ready: number): Captured {
+/** The list of ClusterNodes, of which the first `ready` are Ready. */
+export function clusterNodes(ready: number): object {
   const items = NAMES.map((name, index) => ({
     metadata: { name },
     status: { conditions: [{ type: "Ready", status: index < ready ? "True" : "Unknown" }] },
   }));
-  return { exitCode: 0, stdout: JSON.stringify({ items }), stderr: "" };
+  return { items };
 }
 
 function voters(...failed: readonly number[]) {

@@ -21,7 +21,7 @@ class FormingLab extends FakeLab {
             steps: [{ name: "searching", atMs: 5 }],
           });
         if (polls === 3) machine.response = nodeStatus(number);
-        machine.captured = clusterNodes(Math.max(0, polls - 2));
+        machine.objects.set("/clusternodes", clusterNodes(Math.max(0, polls - 2)));
         return Promise.resolve(true);
       };
       return machine;
@@ -172,7 +172,7 @@ describe("up", () => {
 
   it("waits for machines that run already instead of booting others", async () => {
     const machines = [1, 2, 3].map((number) => new FakeMachine(number));
-    for (const machine of machines) machine.captured = clusterNodes(3);
+    for (const machine of machines) machine.objects.set("/clusternodes", clusterNodes(3));
     const lab = new FakeLab(...machines);
     const { exitCode, stdout } = await type("up", { lab });
     expect(exitCode).to.equal(0);

@@ -15,7 +15,7 @@ import type { Context } from "../src/command.ts";
 import { userCommand } from "../src/commands/user.ts";
 import { readSshKeys } from "../src/commands/user/keys.ts";
 import { readPasswordHash } from "../src/commands/user/password.ts";
-import type { RunOptions } from "../src/machines.ts";
+import { throughRelay } from "./real-api.ts";
 import { FakeLab, FakeMachine, type } from "./support.ts";
 
 /** Kept apart from its armor, so that scanners for committed keys do not report this file. */
@@ -93,10 +93,9 @@ describe("user: input", function () {
   });
 });
 
-describe("user: with kubectl and a real API server", function () {
+describe("user: with a real API server", function () {
   this.timeout(400_000);
   let api: ApiServer;
-  const ran: string[] = [];
 
   before(async function () {
     const found = await findHyperkube();
@@ -115,14 +114,11 @@ describe("user: with kubectl and a real API server", function () {
 
   after(() => api?.[Symbol.asyncDispose]());
 
+  const server = new FakeMachine(1);
+  const { ran } = server;
+
   async function run(line: string, stdin = ""): Promise<string> {
-    const server = new FakeMachine(1);
-    server.capture = async (argv: readonly string[], { input }: RunOptions = {}) => {
-      ran.push(argv.join(" "));
-      const options = typeof input === "string" ? { input: JSON.parse(input) as unknown } : {};
-      const { isDone, stdout, stderr } = await api.kubectl(argv.slice(2), options);
-      return { exitCode: isDone ? 0 : 1, stdout, stderr };
-    };
+    server.kubernetes = throughRelay(api);
     const lines: string[] = [];
     const context = {
       lab: new FakeLab(server),

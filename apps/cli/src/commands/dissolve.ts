@@ -1,8 +1,10 @@
-import { ABANDONED_ANNOTATION, MERGER_OBJECT, NAMESPACE } from "@cluster-os/api";
-import { ApiOutageError } from "../api-outage.ts";
+import { ABANDONED_ANNOTATION, MERGER_OBJECT } from "@cluster-os/api";
+import { tryApi } from "../api-call.ts";
+import { ApiOutageError } from "../api-errors.ts";
+import { annotating } from "../api-objects.ts";
 import { parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
-import { relay, tryKubectl, waitForServer } from "../kubectl.ts";
+import { waitForServer } from "../kubectl.ts";
 import type { Machine } from "../machines.ts";
 import { findMachine, observe } from "../site.ts";
 import { waitForApi } from "../wait-for-api.ts";
@@ -45,10 +47,9 @@ export const dissolve: Command = {
       );
       return 0;
     }
-    const exitCode = await waitForApi(context, () => abandon(server, clusterId, context));
-    if (exitCode === 0)
-      context.stdout.write(`cluster ${clusterId} dissolves now; its nodes will join the other cluster\n`);
-    return exitCode;
+    await waitForApi(context, () => abandon(server, clusterId, context));
+    context.stdout.write(`cluster ${clusterId} dissolves now; its nodes will join the other cluster\n`);
+    return 0;
   },
 };
 
@@ -56,11 +57,10 @@ export const dissolve: Command = {
  * An attempt without a response may have been applied. A retry must then not reach the cluster that the node
  * has joined.
  */
-async function abandon(server: Machine, clusterId: string, context: Context): Promise<number> {
+async function abandon(server: Machine, clusterId: string, { program, stdout }: Context): Promise<void> {
   const [seen] = await observe([server]);
   if (seen?.status === undefined) throw new ApiOutageError(seen?.statusError ?? `${server.name} is off`);
-  if (seen.status.clusterId !== clusterId) return 0;
-  const change = `${ABANDONED_ANNOTATION}=by-hand`;
-  const words = [`--namespace=${NAMESPACE}`, "annotate", "--overwrite", "configmap", MERGER_OBJECT, change];
-  return relay(await tryKubectl(server, words), context);
+  if (seen.status.clusterId !== clusterId) return;
+  const call = annotating(MERGER_OBJECT, ABANDONED_ANNOTATION, "by-hand");
+  stdout.write(await tryApi(server, { what: "dissolve this cluster", program }, call));
 }

@@ -1,13 +1,17 @@
-import { RETIRING_LABEL, type Retiring } from "@cluster-os/api";
+import { ClusterNode, RETIRING_LABEL, type Retiring } from "@cluster-os/api";
+import { resourceOfDefinition, RESOURCES } from "@cluster-os/kube/resource";
 import { delay } from "@cluster-os/std/drivers";
+import { tryApi, type ApiCall } from "../api-call.ts";
 import { parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
-import { findServer, kubectlCommand, relay, tryKubectl } from "../kubectl.ts";
+import { findServer, kubectlCommand } from "../kubectl.ts";
 import { openProgress } from "../output/progress.ts";
 import { findNode, findSite, observe } from "../site.ts";
 import { StopGuard } from "../storage/guards.ts";
 import { waitForApi } from "../wait-for-api.ts";
 import type { Observation } from "../machines.ts";
+
+const CLUSTER_NODES = resourceOfDefinition(ClusterNode);
 
 /** Covers a promotion, a demotion, and the time for which a candidate must be healthy. */
 const HAND_OVER_TIMEOUT_MS = 600_000;
@@ -80,14 +84,23 @@ async function setRetiring(node: string, retiring: Retiring | undefined, context
     metadata: { labels: { [RETIRING_LABEL]: retiring ?? null } },
     spec: { unschedulable: retiring === undefined ? null : true },
   };
-  const words = ["patch", "clusternode", node, "--type=merge", `--patch=${JSON.stringify(patch)}`];
+  const call: ApiCall<boolean> = async (client) => {
+    const before = await client.get(CLUSTER_NODES, { name: node });
+    const after = await client.patch(CLUSTER_NODES, { name: node }, patch);
+    return after.metadata.resourceVersion !== before.metadata.resourceVersion;
+  };
+  const options = {
+    what: `${retiring === undefined ? "uncordon" : "cordon"} ${node}`,
+    program: context.program,
+  };
   const { machines } = await findSite(context);
-  const result = await waitForApi(context, async () =>
-    tryKubectl(await findServer(machines, context), words),
+  const isChanged = await waitForApi(context, async () =>
+    tryApi(await findServer(machines, context), options, call),
   );
-  const exitCode = relay(result, context);
-  if (exitCode !== 0) throw kubectlFailure("patch", exitCode);
-  return exitCode;
+  context.stdout.write(
+    `clusternode.${ClusterNode.group}/${node} patched${isChanged ? "" : " (no change)"}\n`,
+  );
+  return 0;
 }
 
 async function evict(node: string, context: Context): Promise<void> {
@@ -98,13 +111,11 @@ async function evict(node: string, context: Context): Promise<void> {
     const exitCode = await server.run(kubectlCommand(words));
     if (exitCode === 0) return;
     // kubectl's progress and error went to the terminal, so another request has to show whether the API is the cause.
-    await tryKubectl(server, ["get", "node", node]);
-    throw kubectlFailure("drain", exitCode);
+    await tryApi(server, { what: `drain ${node}`, program: context.program }, (client) =>
+      client.find(RESOURCES.node, { name: node }),
+    );
+    throw new CommandError(`kubectl drain failed with exit code ${exitCode}; its error is shown above`);
   });
-}
-
-function kubectlFailure(verb: string, exitCode: number): CommandError {
-  return new CommandError(`kubectl ${verb} failed with exit code ${exitCode}; its error is shown above`);
 }
 
 /** Waits until the node is not a server, and returns the names of the remaining voters. */

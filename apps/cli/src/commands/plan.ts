@@ -1,7 +1,9 @@
-import { AUTOPILOT_PAUSE_ANNOTATION, NAMESPACE, ROLES_OBJECT, type AutopilotStatus } from "@cluster-os/api";
+import { AUTOPILOT_PAUSE_ANNOTATION, ROLES_OBJECT, type AutopilotStatus } from "@cluster-os/api";
+import { callApi } from "../api-call.ts";
+import { annotating } from "../api-objects.ts";
 import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
-import { captureKubectl, relay, waitForServer } from "../kubectl.ts";
+import { waitForServer } from "../kubectl.ts";
 import { findSite, observe } from "../site.ts";
 import { renderAutopilot } from "../views.ts";
 
@@ -35,7 +37,7 @@ export const pause: Command = {
   async run(args, context) {
     const reason = args.join(" ") || "by hand";
     const done = `Autopilot pauses within seconds. To resume it, run: ${context.program} resume`;
-    return annotate(`${AUTOPILOT_PAUSE_ANNOTATION}=${reason}`, done, context);
+    return setPause(reason, done, context);
   },
 };
 
@@ -46,18 +48,19 @@ export const resume: Command = {
   details: [],
   run(args, context) {
     parseWords(args, {});
-    return annotate(`${AUTOPILOT_PAUSE_ANNOTATION}-`, "Autopilot resumes within seconds.", context);
+    return setPause(null, "Autopilot resumes within seconds.", context);
   },
 };
 
-async function annotate(change: string, done: string, context: Context): Promise<number> {
+async function setPause(reason: string | null, done: string, context: Context): Promise<number> {
   const { machines } = await findSite(context);
   const server = await waitForServer(machines, context);
-  const words = [`--namespace=${NAMESPACE}`, "annotate", "--overwrite", "configmap", ROLES_OBJECT, change];
-  const exitCode = relay(await captureKubectl(server, context, words), context);
-  // Standard output has only the result of kubectl, which scripts may read.
-  if (exitCode === 0) context.stderr.write(`${done}\n`);
-  return exitCode;
+  const what = reason === null ? "resume autopilot" : "pause autopilot";
+  const call = annotating(ROLES_OBJECT, AUTOPILOT_PAUSE_ANNOTATION, reason);
+  // Standard output has only this line, which scripts may read.
+  context.stdout.write(await callApi(server, context, what, call));
+  context.stderr.write(`${done}\n`);
+  return 0;
 }
 
 /** Returns the leader's plan, or else that of any server. */

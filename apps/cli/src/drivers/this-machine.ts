@@ -1,3 +1,4 @@
+import { connect } from "node:net";
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { execa } from "execa";
 import { CommandError } from "../command.ts";
@@ -8,6 +9,10 @@ export const thisMachine: Machine = {
   name: "this machine",
   isRunning: () => Promise.resolve(true),
   api: () => Promise.resolve(new LocalApiClient()),
+  kubernetes: async (access) => {
+    const { openKubeClient } = await import("./kube-client.ts");
+    return openKubeClient(thisMachine, (host, port) => connect({ host, port, noDelay: true }), access);
+  },
   run: async (argv, options) => (await exec(argv, "inherit", options)).exitCode,
   capture: (argv, options) => exec(argv, "pipe", options),
 };

@@ -56,12 +56,12 @@ export async function connectionInCluster(
 }
 
 /** Returns a token source that rereads the file when its cached token is a minute old, as client-go does. */
-function tokenOfFile(path: string): () => Promise<string> {
+function tokenOfFile(path: string, read = readLocal): () => Promise<string> {
   let token = "";
   let readAt = Number.NEGATIVE_INFINITY;
   return async () => {
     if (performance.now() - readAt > 60_000) {
-      token = (await readFile(path, "utf8")).trim();
+      token = (await read(path)).trim();
       readAt = performance.now();
     }
     return token;
@@ -85,8 +85,20 @@ export async function connectionFromKubeconfig(path: string, context?: string): 
   return parseKubeconfig(await readFile(path, "utf8"), path, context);
 }
 
-/** Like {@link connectionFromKubeconfig}, for the `content` that the caller has read from `path`. */
-export async function parseKubeconfig(content: string, path: string, context?: string): Promise<Connection> {
+type ReadText = (path: string) => Promise<string>;
+
+const readLocal: ReadText = (path) => readFile(path, "utf8");
+
+/**
+ * Like {@link connectionFromKubeconfig}, for the `content` that the caller has read from `path`. `read` fetches the files that it
+ * refers to.
+ */
+export async function parseKubeconfig(
+  content: string,
+  path: string,
+  context?: string,
+  read = readLocal,
+): Promise<Connection> {
   const config = parse(content) as Kubeconfig;
   const find = <Section extends string, T>(
     section: Section,
@@ -100,7 +112,7 @@ export async function parseKubeconfig(content: string, path: string, context?: s
   const { cluster, user } = find("context", config.contexts, context ?? config["current-context"]);
   const clusterFields = find("cluster", config.clusters, cluster);
   const userFields = find("user", config.users, user);
-  const text = (fields: Fields, name: string): Promise<string | undefined> => pemOf(path, fields, name);
+  const text = (fields: Fields, name: string): Promise<string | undefined> => pemOf(path, fields, name, read);
   if (userFields["exec"] !== undefined || userFields["auth-provider"] !== undefined)
     throw new Error(
       `${path}: user "${user}" authenticates with a plugin; only certificates and tokens are supported`,
@@ -117,13 +129,23 @@ export async function parseKubeconfig(content: string, path: string, context?: s
   const tokenFile = userFields["tokenFile"] as string | undefined;
   if (tokenFile === undefined)
     throw new Error(`${path}: user "${user}" has neither a certificate with its key nor a token`);
-  return { server, ca, serverName, credentials: { token: tokenOfFile(resolve(dirname(path), tokenFile)) } };
+  return {
+    server,
+    ca,
+    serverName,
+    credentials: { token: tokenOfFile(resolve(dirname(path), tokenFile), read) },
+  };
 }
 
 /** Decodes the base64 field `<name>-data`, or reads the file at `<name>`, relative to the kubeconfig. */
-async function pemOf(path: string, fields: Fields, name: string): Promise<string | undefined> {
+async function pemOf(
+  path: string,
+  fields: Fields,
+  name: string,
+  read: ReadText,
+): Promise<string | undefined> {
   const data = fields[`${name}-data`] as string | undefined;
   if (data !== undefined) return Buffer.from(data, "base64").toString("utf8");
   const file = fields[name] as string | undefined;
-  return file === undefined ? undefined : await readFile(resolve(dirname(path), file), "utf8");
+  return file === undefined ? undefined : await read(resolve(dirname(path), file));
 }

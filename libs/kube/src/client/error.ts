@@ -1,6 +1,7 @@
 export interface KubeErrorDetails {
   readonly status?: number | undefined;
   readonly reason?: string | undefined;
+  readonly serverMessage?: string | undefined;
   readonly retryAfterMs?: number | undefined;
 }
 
@@ -11,6 +12,8 @@ export class KubeError extends Error {
   readonly status: number | undefined;
   /** The API's machine-readable reason, such as "NotFound". The client itself sets "Timeout" and "Unreachable". */
   readonly reason: string;
+  /** The API's own explanation, if it responded with one. */
+  readonly serverMessage: string | undefined;
   /** The delay that the API requests before a retry, in milliseconds. */
   readonly retryAfterMs: number | undefined;
 
@@ -18,6 +21,7 @@ export class KubeError extends Error {
     super(message, options);
     this.status = details.status;
     this.reason = details.reason ?? "Unreachable";
+    this.serverMessage = details.serverMessage;
     this.retryAfterMs = details.retryAfterMs;
   }
 
@@ -63,6 +67,7 @@ export function errorOfStatus(
   return new KubeError(`cannot ${operation}: ${message ?? `HTTP ${statusCode}`}`, {
     status: statusCode,
     reason: reason ?? "Unknown",
+    serverMessage: message,
     retryAfterMs: Number.isFinite(seconds) && seconds >= 0 ? seconds * 1000 : undefined,
   });
 }

@@ -4,17 +4,20 @@ import {
   SoftwareEnvironment,
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
+import { resourceOfDefinition } from "@cluster-os/kube/resource";
+import { callApi, type ApiCall } from "../../api-call.ts";
+import { creating, deleting, listClusterNodes, unlessConflict } from "../../api-objects.ts";
 import { CommandError, type Context } from "../../command.ts";
 import { hasEnvironments } from "../../environments/read.ts";
-import { captureKubectl, createObject, listClusterNodes, outputOf, waitForServer } from "../../kubectl.ts";
+import { waitForServer } from "../../kubectl.ts";
 import type { Machine } from "../../machines.ts";
 import { findSite } from "../../site.ts";
 
-const ENVIRONMENTS = `${SoftwareEnvironment.plural}.${SoftwareEnvironment.group}`;
+const ENVIRONMENTS = resourceOfDefinition<SoftwareEnvironmentObject>(SoftwareEnvironment);
 
 export type Spec = SoftwareEnvironmentObject["spec"];
 
-/** The SoftwareEnvironments in the Kubernetes API, through kubectl on a server. */
+/** The SoftwareEnvironments in the Kubernetes API. */
 export class EnvironmentApi {
   readonly server: Machine;
   readonly #context: Context;
@@ -29,8 +32,7 @@ export class EnvironmentApi {
   }
 
   async list(): Promise<readonly SoftwareEnvironmentObject[]> {
-    const text = await this.#kubectl("list the environments", ["get", ENVIRONMENTS, "--output=json"]);
-    return (JSON.parse(text) as { readonly items: readonly SoftwareEnvironmentObject[] }).items;
+    return (await this.#call("list the environments", (client) => client.list(ENVIRONMENTS))).items;
   }
 
   async find(name: string): Promise<SoftwareEnvironmentObject | undefined> {
@@ -61,37 +63,30 @@ export class EnvironmentApi {
   }
 
   async create(name: string, spec: Spec): Promise<void> {
-    const object = {
+    const object: SoftwareEnvironmentObject = {
       apiVersion: SOFTWARE_ENVIRONMENT_API_VERSION,
-      kind: SoftwareEnvironment.kind,
+      kind: "SoftwareEnvironment",
       metadata: { name },
       spec,
     };
-    const result = await createObject(this.server, this.#context, ENVIRONMENTS, object);
-    outputOf(`create ${name}`, result, this.#context.program);
+    await this.#call(`create ${name}`, creating(ENVIRONMENTS, object));
   }
 
   /** Changes the given fields of the spec, and deletes those that are undefined. */
   async change(name: string, fields: Spec): Promise<void> {
     const live = await this.get(name);
     const object = { ...live, spec: { ...live.spec, ...fields } };
-    const result = await captureKubectl(this.server, this.#context, ["replace", "--filename=-"], object);
-    // The operator wrote the status in the meantime, or an attempt without a response was applied.
-    if (result.stderr.includes("(Conflict)")) return this.change(name, fields);
-    outputOf(`change ${name}`, result, this.#context.program);
+    const changed = await this.#call(`change ${name}`, (client) =>
+      unlessConflict(client.replace(ENVIRONMENTS, object)),
+    );
+    if (changed === undefined) await this.change(name, fields);
   }
 
-  async remove(name: string): Promise<void> {
-    await this.#kubectl(`remove ${name}`, [
-      "delete",
-      ENVIRONMENTS,
-      name,
-      "--wait=false",
-      "--ignore-not-found",
-    ]);
+  remove(name: string): Promise<void> {
+    return this.#call(`remove ${name}`, deleting(ENVIRONMENTS, { name }));
   }
 
-  async #kubectl(what: string, args: readonly string[]): Promise<string> {
-    return outputOf(what, await captureKubectl(this.server, this.#context, args), this.#context.program);
+  #call<T>(what: string, call: ApiCall<T>): Promise<T> {
+    return callApi(this.server, this.#context, what, call);
   }
 }

@@ -11,7 +11,7 @@ import { withStages } from "./progress.ts";
 /** Longer than the failover of a server. */
 const API_TIMEOUT_MS = 180_000;
 const STALL_MINUTES = 30;
-/** Each poll starts kubectl, which competes with the build. */
+/** Each poll competes with the build. */
 const POLL_FACTOR = 4;
 
 /** Shows the progress until the environment is Ready or Failed. */

@@ -8,7 +8,7 @@ import {
 } from "@cluster-os/api";
 import { CommandError } from "../../command.ts";
 import { parseJson } from "../../json.ts";
-import { outputOf } from "../../kubectl.ts";
+import { outputOf } from "../../program-output.ts";
 import type { Machine } from "../../machines.ts";
 import type { Bundle } from "./bundle.ts";
 

@@ -1,26 +1,17 @@
 /** The list of imported images in the ClusterConfiguration, and what the nodes report about it. */
 import {
-  CLUSTER_CONFIGURATION_NAME,
-  ClusterConfiguration,
   IMAGE_REPORT_ANNOTATION,
   ImageReport,
   MAX_IMPORTED_IMAGES,
-  type ClusterConfigurationSpec,
   type ImportedImage,
 } from "@cluster-os/api";
+import { RESOURCES } from "@cluster-os/kube/resource";
+import { changeConfiguration, readConfiguration } from "../../cluster-configuration.ts";
 import { CommandError } from "../../command.ts";
 import { parseJson } from "../../json.ts";
-import { captureKubectl, outputOf } from "../../kubectl.ts";
 import type { Server } from "../kubeconfig/server.ts";
 
-const CONFIGURATION = `${ClusterConfiguration.plural}.${ClusterConfiguration.group}/${CLUSTER_CONFIGURATION_NAME}`;
-
 type Images = readonly ImportedImage[];
-
-interface Configuration {
-  readonly metadata: { readonly resourceVersion: string };
-  readonly spec: ClusterConfigurationSpec;
-}
 
 export interface ReportingNode {
   readonly metadata: { readonly name: string; readonly annotations?: Readonly<Record<string, string>> };
@@ -49,28 +40,20 @@ export function withImages(images: Images, added: Images): Images {
 }
 
 export async function changeImages(server: Server, change: (images: Images) => Images): Promise<void> {
-  const { metadata, spec } = await readConfiguration(server);
-  const images = change(spec.importedImages ?? []);
-  const patch = JSON.stringify({
-    metadata: { resourceVersion: metadata.resourceVersion },
-    spec: { importedImages: images.length > 0 ? images : null },
+  let images: Images = [];
+  const { spec } = await changeConfiguration(server, ({ importedImages = [] }) => {
+    images = change(importedImages);
+    return { importedImages: images.length > 0 ? images : null };
   });
-  const result = await captureKubectl(server.machine, server.context, [
-    "patch",
-    CONFIGURATION,
-    "--type=merge",
-    `--patch=${patch}`,
-  ]);
-  if (result.stderr.includes("(Conflict)")) return changeImages(server, change);
-  if (result.stderr.includes("unknown field"))
+  // The API drops a field of a patch that its CRD does not have.
+  if (images.length > 0 && spec.importedImages === undefined)
     throw new CommandError("cannot import: the cluster's API does not support imported images yet", {
       hint: "upgrade the package cluster-os on all servers",
     });
-  outputOf("change the ClusterConfiguration", result, server.context.program);
 }
 
 export async function listNodes(server: Server): Promise<readonly ReportingNode[]> {
-  return (await server.json<{ items: ReportingNode[] }>("list the nodes", ["get", "nodes"]))?.items ?? [];
+  return (await server.call("list the nodes", (client) => client.list(RESOURCES.node))).items;
 }
 
 export function stateOn(
@@ -85,10 +68,4 @@ export function stateOn(
   return entry?.problem === undefined
     ? { name, state: "pending" }
     : { name, state: "failed", problem: entry.problem };
-}
-
-async function readConfiguration(server: Server): Promise<Configuration> {
-  return JSON.parse(
-    await server.kubectl("read the ClusterConfiguration", ["get", CONFIGURATION, "--output=json"]),
-  ) as Configuration;
 }

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { digestHex, IMAGE_STAGING_DIRECTORY, imageSpaceProblem } from "@cluster-os/api";
 import { CommandError } from "../../command.ts";
-import { outputOf } from "../../kubectl.ts";
+import { outputOf } from "../../program-output.ts";
 import type { Machine } from "../../machines.ts";
 import { visitEntries } from "./archive.ts";
 import type { ArchivedImage } from "./contents.ts";

@@ -12,13 +12,20 @@ import {
   type ClusterUserObject,
   type PlainObject,
 } from "@cluster-os/api";
+import type { Resource } from "@cluster-os/kube";
+import { when } from "@cluster-os/kube/error";
+import { pathOf, resourceOf, RESOURCES } from "@cluster-os/kube/resource";
+import { deleting, unlessConflict } from "../../api-objects.ts";
 import { CommandError } from "../../command.ts";
-import { captureKubectl, outputOf } from "../../kubectl.ts";
 import { UserApi } from "../user/api.ts";
 import { requireUser } from "../user/subcommands.ts";
 import type { Server } from "./server.ts";
 
-const IDENTITIES = `--namespace=${USER_IDENTITIES_NAMESPACE}`;
+const ADMISSION = { group: "admissionregistration.k8s.io", version: "v1beta1", namespaced: false };
+const MUTATING_POLICIES: readonly Resource[] = [
+  { ...ADMISSION, kind: "MutatingAdmissionPolicy", plural: "mutatingadmissionpolicies" },
+  { ...ADMISSION, kind: "MutatingAdmissionPolicyBinding", plural: "mutatingadmissionpolicybindings" },
+];
 
 export interface Token {
   readonly token: string;
@@ -56,70 +63,86 @@ export async function issueToken(
   await installPodDefaults(server);
   const metadata = { name: USER_IDENTITIES_NAMESPACE, labels: MANAGED_BY };
   await createIfMissing(server, { apiVersion: "v1", kind: "Namespace", metadata });
-  const question = [
-    ...["auth", "can-i", "create", "pods", `--as=system:serviceaccount:${USER_IDENTITIES_NAMESPACE}:${name}`],
-    namespace === undefined ? "--all-namespaces" : `--namespace=${namespace}`,
-  ];
   await server.until(
     async () => {
       // Never an update, which would pass a removed namesake's tokens to this user. The operator deletes such an account.
       await createIfMissing(server, userServiceAccount(user));
-      return (await captureKubectl(server.machine, server.context, question)).exitCode === 0;
+      return mayCreatePods(server, name, namespace);
     },
     new CommandError(`cannot issue a kubeconfig: ${WORKSPACE_OPERATOR_NAME} has not granted the access`, {
       log: `${server.context.program} kubectl logs -n ${NAMESPACE} deployment/${WORKSPACE_OPERATOR_NAME} --all-pods`,
       hint: "upgrade the package cluster-os on all servers, if they differ",
     }),
   );
-  const request = ["create", "token", name, IDENTITIES, `--duration=${seconds}s`, "--output=json"];
-  return (JSON.parse(await server.kubectl("issue a token", request)) as { readonly status: Token }).status;
+  const path = pathOf(RESOURCES.serviceAccount, { name, namespace: USER_IDENTITIES_NAMESPACE }, "token");
+  const body = {
+    apiVersion: "authentication.k8s.io/v1",
+    kind: "TokenRequest",
+    spec: { expirationSeconds: seconds },
+  };
+  return post<Token>(server, "issue a token", path, body);
+}
+
+async function mayCreatePods(
+  server: Server,
+  account: string,
+  namespace: string | undefined,
+): Promise<boolean> {
+  const apiVersion = "authorization.k8s.io/v1";
+  const spec = {
+    user: `system:serviceaccount:${USER_IDENTITIES_NAMESPACE}:${account}`,
+    groups: [
+      "system:authenticated",
+      "system:serviceaccounts",
+      `system:serviceaccounts:${USER_IDENTITIES_NAMESPACE}`,
+    ],
+    resourceAttributes: { verb: "create", resource: "pods", namespace },
+  };
+  const review = { apiVersion, kind: "SubjectAccessReview", spec };
+  const path = `/apis/${apiVersion}/subjectaccessreviews`;
+  return (await post<{ readonly allowed: boolean }>(server, "check the access", path, review)).allowed;
+}
+
+/** Sends an object that the API does not store, and returns the status that the API fills in. */
+async function post<T>(server: Server, what: string, path: string, body: object): Promise<T> {
+  const call = { method: "POST", path, body } as const;
+  return (await server.call(what, (client) => client.request<{ readonly status: T }>(what, call))).status;
 }
 
 export async function revokeTokens(server: Server, name: string): Promise<void> {
   await findUser(server, name);
-  const account = `serviceaccount/${userServiceAccountName(name)}`;
-  await server.kubectl(`revoke the kubeconfigs of ${name}`, [
-    "delete",
-    account,
-    IDENTITIES,
-    "--ignore-not-found",
-  ]);
+  const account = { name: userServiceAccountName(name), namespace: USER_IDENTITIES_NAMESPACE };
+  await server.call(`revoke the kubeconfigs of ${name}`, deleting(RESOURCES.serviceAccount, account));
 }
 
 async function refuseForeignNamespace(server: Server, name: string, account: string): Promise<void> {
-  const found = await server.json<PlainObject>("read the namespace", [
-    "get",
-    "namespace",
-    name,
-    "--ignore-not-found",
-  ]);
+  const found = await server.call("read the namespace", (client) =>
+    client.find(RESOURCES.namespace, { name }),
+  );
   if (found && found.metadata.labels?.[USER_ACCESS_LABEL] !== account)
     throw new CommandError(`cannot issue a kubeconfig: the namespace ${name} was not created for this user`, {
       hint: "move its contents to another namespace and delete it",
     });
 }
 
-async function installPodDefaults({ machine, context }: Server): Promise<void> {
-  const apply = ["apply", "--server-side", "--force-conflicts", "--validate=false", "--filename=-"];
-  const result = await captureKubectl(machine, context, apply, {
-    apiVersion: "v1",
-    kind: "List",
-    items: userPodDefaults(),
-  });
-  if (/no matches for kind|\(NotFound\)/.test(result.stderr))
-    context.stderr.write(
-      "warning: until Kubernetes is upgraded, pods in users' namespaces must set their own securityContext; see docs/guides/kubernetes.md\n",
+async function installPodDefaults(server: Server): Promise<void> {
+  // Released versions applied these objects with kubectl. Under another manager's name, obsolete fields would stay.
+  const options = { fieldManager: "kubectl", force: true };
+  for (const object of userPodDefaults()) {
+    const applied = await server.call("install the defaults for users' pods", (client) =>
+      client
+        .apply(resourceOf(object, MUTATING_POLICIES), object, options)
+        .catch(when(({ isNotFound }) => isNotFound, undefined)),
     );
-  else outputOf("install the defaults for users' pods", result, context.program);
+    if (applied === undefined)
+      return server.context.stderr.write(
+        "warning: until Kubernetes is upgraded, pods in users' namespaces must set their own securityContext; see docs/guides/kubernetes.md\n",
+      );
+  }
 }
 
-async function createIfMissing({ machine, context }: Server, object: PlainObject): Promise<void> {
-  const result = await captureKubectl(
-    machine,
-    context,
-    ["create", "--validate=false", "--filename=-"],
-    object,
+async function createIfMissing(server: Server, object: PlainObject): Promise<void> {
+  await server.call(`create the ${object.kind} ${object.metadata.name}`, (client) =>
+    unlessConflict(client.create(resourceOf(object), object)),
   );
-  if (!result.stderr.includes("(AlreadyExists)"))
-    outputOf(`create the ${object.kind} ${object.metadata.name}`, result, context.program);
 }

@@ -2,27 +2,23 @@
 import { isIPv4 } from "node:net";
 import {
   API_LAN_PORT,
-  CLUSTER_CONFIGURATION_NAME,
-  ClusterConfiguration,
+  ClusterNode,
   findCondition,
   type ApiAccess,
-  type ClusterConfigurationSpec,
   type ClusterNodeObject,
 } from "@cluster-os/api";
+import { resourceOfDefinition } from "@cluster-os/kube/resource";
+import { changeConfiguration, readConfiguration } from "../../cluster-configuration.ts";
 import { CommandError } from "../../command.ts";
-import { captureKubectl, kubectlCommand, outputOf } from "../../kubectl.ts";
+import { kubectlCommand } from "../../kubectl.ts";
+import { outputOf } from "../../program-output.ts";
 import { apiUrl, TLS_SERVER_NAME, type Endpoint } from "./render.ts";
 import type { Server } from "./server.ts";
 
 const ADDRESS_PROGRAM = "/usr/lib/cluster-os/libexec/api-address";
-const CONFIGURATION = `${ClusterConfiguration.plural}.${ClusterConfiguration.group}/${CLUSTER_CONFIGURATION_NAME}`;
+const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
 const OPEN_PORT = `${API_LAN_PORT}/tcp`;
 const STATIC_HINT = "--address with an unused address of the LAN, outside the router's DHCP range";
-
-interface Configuration {
-  readonly metadata: { readonly uid: string; readonly resourceVersion: string };
-  readonly spec: ClusterConfigurationSpec;
-}
 
 /** Returns the floating address, if there is one, and then the servers. `choice` is the value of --address. */
 export async function openApi(server: Server, choice: string | undefined): Promise<readonly Endpoint[]> {
@@ -36,6 +32,7 @@ export async function openApi(server: Server, choice: string | undefined): Promi
     });
   await configure(server, access);
   const url = apiUrl(endpoints[0].address);
+  // kubectl connects as the user's will, to the new address and with the name in the kubeconfig.
   const probe = [
     `--server=${url}`,
     `--tls-server-name=${TLS_SERVER_NAME}`,
@@ -65,9 +62,10 @@ export function closeApi(server: Server): Promise<void> {
 /** The certificate of the API servers' CA, in base64. */
 export async function readAuthority(server: Server): Promise<string> {
   const field = "--output=jsonpath={.clusters[0].cluster.certificate-authority-data}";
-  return (
-    await server.kubectl("read the cluster's CA", ["config", "view", "--minify", "--flatten", field])
-  ).trim();
+  const result = await server.machine.capture(
+    kubectlCommand(["config", "view", "--minify", "--flatten", field]),
+  );
+  return outputOf("read the cluster's CA", result, server.context.program).trim();
 }
 
 async function chooseAccess(server: Server, choice: string | undefined): Promise<ApiAccess> {
@@ -81,7 +79,7 @@ async function chooseAccess(server: Server, choice: string | undefined): Promise
     throw new CommandError(`cannot set the floating address: ${problem}`, { hint: STATIC_HINT });
   }
   // Type 0 marks an identifier that is not a hardware address.
-  const dhcpClientId = `00${metadata.uid.replaceAll("-", "")}`;
+  const dhcpClientId = `00${(metadata.uid ?? "").replaceAll("-", "")}`;
   const { output, problem } = await runAddressProgram(server, "lease", dhcpClientId);
   if (problem === undefined) return { address: output, dhcpClientId };
   const message = `cannot lease a floating address: ${problem}`;
@@ -99,11 +97,8 @@ async function runAddressProgram(
 }
 
 async function serverEndpoints(server: Server): Promise<readonly Endpoint[]> {
-  const list = await server.json<{ readonly items: readonly ClusterNodeObject[] }>("list the nodes", [
-    "get",
-    "clusternodes",
-  ]);
-  return (list?.items ?? []).flatMap(({ metadata: { name }, status }) => {
+  const { items } = await server.call("list the nodes", (client) => client.list(CLUSTER_NODES));
+  return items.flatMap(({ metadata: { name }, status }) => {
     if (!status?.roles?.includes("server") || findCondition(status.conditions, "Ready")?.status !== "True")
       return [];
     const addresses = (status.addresses ?? []).flatMap(({ type, address }) =>
@@ -114,30 +109,14 @@ async function serverEndpoints(server: Server): Promise<readonly Endpoint[]> {
   });
 }
 
-async function readConfiguration(server: Server): Promise<Configuration> {
-  const text = await server.kubectl("read the ClusterConfiguration", ["get", CONFIGURATION, "--output=json"]);
-  return JSON.parse(text) as Configuration;
-}
-
 async function configure(server: Server, access: ApiAccess | undefined): Promise<void> {
-  const { metadata, spec } = await readConfiguration(server);
-  const ports = new Set(spec.openPorts);
-  if (access) ports.add(OPEN_PORT);
-  else ports.delete(OPEN_PORT);
-  const patch = JSON.stringify({
-    metadata: { resourceVersion: metadata.resourceVersion },
-    spec: {
+  await changeConfiguration(server, ({ openPorts }) => {
+    const ports = new Set(openPorts);
+    if (access) ports.add(OPEN_PORT);
+    else ports.delete(OPEN_PORT);
+    return {
       apiAccess: access ? { address: null, dhcpClientId: null, ...access } : null,
       openPorts: ports.size > 0 ? [...ports] : null,
-    },
+    };
   });
-  const result = await captureKubectl(server.machine, server.context, [
-    "patch",
-    CONFIGURATION,
-    "--type=merge",
-    `--patch=${patch}`,
-  ]);
-  // Another writer was faster.
-  if (result.stderr.includes("(Conflict)")) return configure(server, access);
-  outputOf("change the ClusterConfiguration", result, server.context.program);
 }

@@ -1,6 +1,7 @@
 import { delay } from "@cluster-os/std/drivers";
+import { callApi, type ApiCall } from "../../api-call.ts";
 import type { CommandError, Context } from "../../command.ts";
-import { captureKubectl, outputOf, waitForServer } from "../../kubectl.ts";
+import { waitForServer } from "../../kubectl.ts";
 import type { Machine } from "../../machines.ts";
 import { findSite } from "../../site.ts";
 
@@ -20,18 +21,8 @@ export class Server {
     return new Server(await waitForServer((await findSite(context)).machines, context), context);
   }
 
-  async kubectl(what: string, args: readonly string[], input?: object): Promise<string> {
-    return outputOf(
-      what,
-      await captureKubectl(this.machine, this.context, args, input),
-      this.context.program,
-    );
-  }
-
-  /** Undefined if kubectl prints nothing, as with --ignore-not-found. */
-  async json<T>(what: string, args: readonly string[]): Promise<T | undefined> {
-    const text = await this.kubectl(what, [...args, "--output=json"]);
-    return text.trim() === "" ? undefined : (JSON.parse(text) as T);
+  call<T>(what: string, call: ApiCall<T>): Promise<T> {
+    return callApi(this.machine, this.context, what, call);
   }
 
   /** Repeats `attempt` until it has a result, and throws `timeout` if that takes too long. */

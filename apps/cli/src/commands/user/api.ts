@@ -11,17 +11,24 @@ import {
   type ClusterUserObject,
   type JupyterHubObject,
   type SecretData,
+  type SlurmClusterSpec,
 } from "@cluster-os/api";
-import { readObject } from "../../api-objects.ts";
+import type { KubeObject } from "@cluster-os/kube";
+import { resourceOfDefinition, RESOURCES } from "@cluster-os/kube/resource";
+import { callApi, type ApiCall } from "../../api-call.ts";
+import { creating, deleting, readObject, unlessConflict } from "../../api-objects.ts";
 import type { Context } from "../../command.ts";
-import { captureKubectl, createObject, outputOf, waitForServer } from "../../kubectl.ts";
+import { waitForServer } from "../../kubectl.ts";
 import type { Machine } from "../../machines.ts";
 import { findSite } from "../../site.ts";
 import { waitForApi } from "../../wait-for-api.ts";
 
-const USERS = `${ClusterUser.plural}.${ClusterUser.group}`;
+const USERS = resourceOfDefinition<ClusterUserObject>(ClusterUser);
+const SLURM_CLUSTERS = resourceOfDefinition<KubeObject & { readonly spec?: Partial<SlurmClusterSpec> }>(
+  SlurmCluster,
+);
 
-/** The users in the Kubernetes API, through kubectl on a server. */
+/** The users in the Kubernetes API. */
 export class UserApi {
   readonly #server: Machine;
   readonly #context: Context;
@@ -36,8 +43,7 @@ export class UserApi {
   }
 
   async list(): Promise<readonly ClusterUserObject[]> {
-    const text = await this.#kubectl("list the users", ["get", USERS, "--output=json"]);
-    return (JSON.parse(text) as { readonly items: readonly ClusterUserObject[] }).items;
+    return (await this.#call("list the users", (client) => client.list(USERS))).items;
   }
 
   /** If several objects claim the login name, returns the one that has the account. */
@@ -47,31 +53,23 @@ export class UserApi {
   }
 
   async create(user: ClusterUserObject): Promise<void> {
-    const result = await createObject(this.#server, this.#context, USERS, user);
-    outputOf(`add ${userNameOf(user)}`, result, this.#context.program);
+    await this.#call(`add ${userNameOf(user)}`, creating(USERS, user));
   }
 
   async setDisabled(user: ClusterUserObject, isDisabled: boolean): Promise<void> {
-    const patch = JSON.stringify({ spec: { disabled: isDisabled || null } });
-    const args = ["patch", USERS, user.metadata.name, "--type=merge", `--patch=${patch}`];
-    await this.#kubectl(`change ${userNameOf(user)}`, args);
+    const patch = { spec: { disabled: isDisabled || null } };
+    await this.#call(`change ${userNameOf(user)}`, (client) => client.patch(USERS, user.metadata, patch));
   }
 
-  async remove(user: ClusterUserObject): Promise<void> {
-    await this.#kubectl(`remove ${userNameOf(user)}`, [
-      "delete",
-      USERS,
-      user.metadata.name,
-      "--ignore-not-found",
-    ]);
+  remove(user: ClusterUserObject): Promise<void> {
+    return this.#call(`remove ${userNameOf(user)}`, deleting(USERS, user.metadata));
   }
 
   async isInSlurmCluster(name: string): Promise<boolean> {
-    const names = await this.#kubectl("read the SlurmCluster", [
-      ...["get", `${SlurmCluster.plural}.${SlurmCluster.group}`, SLURM_CLUSTER_NAME],
-      ...["--ignore-not-found", "--output=jsonpath={.spec.users[*].name}"],
-    ]);
-    return names.split(/\s+/).includes(name);
+    const cluster = await this.#call("read the SlurmCluster", (client) =>
+      client.find(SLURM_CLUSTERS, { name: SLURM_CLUSTER_NAME }),
+    );
+    return cluster?.spec?.users?.some((user) => user.name === name) ?? false;
   }
 
   /** Undefined if the cluster has none. */
@@ -90,34 +88,26 @@ export class UserApi {
     });
   }
 
-  /**
-   * Writes the data that `change` returns, unless that is undefined. It travels on standard input, because any user can
-   * read a process's arguments.
-   */
+  /** Writes the data that `change` returns, unless that is undefined. */
   async updateSecret(
     what: string,
     name: string,
     change: (data: SecretData) => SecretData | undefined,
   ): Promise<void> {
-    const secret = ["secret", name, `--namespace=${NAMESPACE}`];
     const metadata = { name, namespace: NAMESPACE, labels: MANAGED_BY };
-    const text = await this.#kubectl(what, ["get", ...secret, "--ignore-not-found", "--output=json"]);
-    const live = text.trim() === "" ? undefined : (JSON.parse(text) as { readonly data?: SecretData });
+    const live = await this.#call(what, (client) => client.find(RESOURCES.secret, metadata));
     const data = change(live?.data ?? {});
     if (data === undefined) return;
     const object = { apiVersion: "v1", kind: "Secret", metadata, ...live, data };
-    const result = await captureKubectl(
-      this.#server,
-      this.#context,
-      [live ? "replace" : "create", "--filename=-"],
-      object,
+    const written = await this.#call(what, (client) =>
+      unlessConflict(
+        live ? client.replace(RESOURCES.secret, object) : client.create(RESOURCES.secret, object),
+      ),
     );
-    // Another writer was faster, or an attempt without a response was applied.
-    if (/\((Conflict|AlreadyExists)\)/.test(result.stderr)) return this.updateSecret(what, name, change);
-    outputOf(what, result, this.#context.program);
+    if (written === undefined) await this.updateSecret(what, name, change);
   }
 
-  async #kubectl(what: string, args: readonly string[]): Promise<string> {
-    return outputOf(what, await captureKubectl(this.#server, this.#context, args), this.#context.program);
+  #call<T>(what: string, call: ApiCall<T>): Promise<T> {
+    return callApi(this.#server, this.#context, what, call);
   }
 }

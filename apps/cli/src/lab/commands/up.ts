@@ -1,12 +1,13 @@
 import { ConfigFileError, durationMs, parseConfigFile } from "@cluster-os/api";
 import { quantity } from "@cluster-os/std";
+import { listClusterNodes } from "../../api-objects.ts";
 import { clusterConfig } from "../../cluster-config.ts";
 import { parseWhole, parseWords } from "../../arguments.ts";
 import { UsageError, CommandError } from "../../command.ts";
 import type { LabCommand, LabContext, LabDriver, LabUpOptions } from "../control.ts";
 import { describeMachine, isFormed, readyNodes, remember, describeChanges } from "../formation.ts";
 import { showFirstLogin } from "../../jupyter/summary.ts";
-import { kubectlCommand, listClusterNodes, pickServer, waitForServer } from "../../kubectl.ts";
+import { kubectlCommand, pickServer, waitForServer } from "../../kubectl.ts";
 import { useLabMirror } from "../mirror.ts";
 import { parseLan } from "../network.ts";
 import { openProgress, type Progress } from "../../output/progress.ts";

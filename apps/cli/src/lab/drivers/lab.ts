@@ -1,5 +1,6 @@
 import type { Duplex } from "node:stream";
 import { LocalApiClient } from "@cluster-os/api/drivers";
+import type { KubeClient } from "@cluster-os/kube";
 import {
   buildCondaMirror,
   chooseFeatures,
@@ -12,12 +13,12 @@ import {
   type Machine as RealMachine,
   type MachineResource,
 } from "@cluster-os/lab";
-import { describeError } from "@cluster-os/std";
+import { describeError, Timeouts } from "@cluster-os/std";
 import { CommandError } from "../../command.ts";
-import type { Captured, LabMachine, LocalApi, LogChoice, RunOptions } from "../../machines.ts";
+import type { Captured, KubeAccess, LabMachine, LocalApi, LogChoice, RunOptions } from "../../machines.ts";
 import type { LabControl, LabDriver, LabUpOptions } from "../control.ts";
 import { buildLab } from "./build.ts";
-import { tunnel } from "./tunnel.ts";
+import { dialFrom, tunnel } from "./tunnel.ts";
 
 export interface RealLabOptions {
   /** The checkout in which the lab's artifacts are built. */
@@ -114,6 +115,12 @@ class RealLabMachine implements LabMachine {
   async api(): Promise<LocalApi> {
     const socketPath = await this.#machine.localApi();
     return new LocalApiClient({ socketPath, patience: this.#machine.slowness });
+  }
+
+  async kubernetes({ kubeconfig, timeoutMs }: KubeAccess): Promise<KubeClient> {
+    const { openKubeClient } = await import("../../drivers/kube-client.ts");
+    const access = { kubeconfig, timeoutMs: new Timeouts(this.#machine.slowness).ms(timeoutMs) };
+    return openKubeClient(this, (host, port) => dialFrom(this.#machine, host, port), access);
   }
 
   async run(argv: readonly string[], { env = {} }: RunOptions = {}): Promise<number> {

@@ -1,0 +1,42 @@
+import {
+  CLUSTER_CONFIGURATION_NAME,
+  ClusterConfiguration,
+  type ClusterConfigurationSpec,
+} from "@cluster-os/api";
+import type { KubeObject } from "@cluster-os/kube";
+import { resourceOfDefinition } from "@cluster-os/kube/resource";
+import { callApi } from "./api-call.ts";
+import { unlessConflict } from "./api-objects.ts";
+import type { Context } from "./command.ts";
+import type { Machine } from "./machines.ts";
+
+export interface Configuration extends KubeObject {
+  readonly spec: ClusterConfigurationSpec;
+}
+
+export const CONFIGURATIONS = resourceOfDefinition<Configuration>(ClusterConfiguration);
+export const CONFIGURATION = { name: CLUSTER_CONFIGURATION_NAME };
+
+interface Target {
+  readonly machine: Machine;
+  readonly context: Context;
+}
+
+export function readConfiguration({ machine, context }: Target): Promise<Configuration> {
+  return callApi(machine, context, "read the ClusterConfiguration", (client) =>
+    client.get(CONFIGURATIONS, CONFIGURATION),
+  );
+}
+
+/** Merges the result of `change` into the spec, and returns the new object. After a conflict, it calls `change` again. */
+export async function changeConfiguration(
+  target: Target,
+  change: (spec: ClusterConfigurationSpec) => object,
+): Promise<Configuration> {
+  const { metadata, spec } = await readConfiguration(target);
+  const patch = { metadata: { resourceVersion: metadata.resourceVersion }, spec: change(spec) };
+  const changed = await callApi(target.machine, target.context, "change the ClusterConfiguration", (client) =>
+    unlessConflict(client.patch(CONFIGURATIONS, CONFIGURATION, patch)),
+  );
+  return changed ?? changeConfiguration(target, change);
+}
