@@ -10,7 +10,7 @@ export interface ClusterConfigOptions {
   readonly expect: number | undefined;
   readonly rng: Rng;
   /** The timeout multiplier for slow hardware. */
-  readonly patience?: number;
+  readonly timeoutScale?: number;
   /** How long a server must be unreachable before it is replaced, for example "20s". */
   readonly failedServerGrace?: string;
   /** The maximum number of control-plane nodes: 1, 3 or 5. */
@@ -21,7 +21,7 @@ export interface ClusterConfigOptions {
 
 /** Generates the config file for the nodes of a new cluster, with a fresh join key. */
 export function clusterConfig(options: ClusterConfigOptions): string {
-  const { expect, rng, patience: timeoutScale = 1, failedServerGrace, maxServers, extraLines = [] } = options;
+  const { expect, rng, timeoutScale = 1, failedServerGrace, maxServers, extraLines = [] } = options;
   const lines = [
     `joinKey: ${newJoinKey(rng)}`,
     ...(expect === undefined ? [] : [`expect: ${expect}`]),

@@ -1,3 +1,4 @@
+import type { Timeouts } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "../command.ts";
 import type { Machine } from "../machines.ts";
@@ -9,7 +10,7 @@ const TIMEOUT_MS = 300_000;
 /** For `up`: waits until every machine that has the storage package uses the shared /home. */
 export async function waitForSharedHome(
   machines: readonly Machine[],
-  timeoutScale: number,
+  timeouts: Timeouts,
   context: Context,
 ): Promise<void> {
   const installed = await Promise.all(machines.map(hasStorage));
@@ -20,7 +21,7 @@ export async function waitForSharedHome(
   if (filesystem?.spec?.disabled === true) return;
   const { stdout, program, pollMs } = context;
   stdout.write("\nWaiting for the shared /home ...\n");
-  const timeoutMs = TIMEOUT_MS * timeoutScale;
+  const timeoutMs = timeouts.ms(TIMEOUT_MS);
   const isShared = async (): Promise<boolean> =>
     (await Promise.all(expected.map(readReport))).every((report) => report?.home?.state === "Shared");
   await waitFor(isShared, { what: "the shared /home", timeoutMs, everyMs: 2 * pollMs }).catch(

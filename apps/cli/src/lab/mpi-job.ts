@@ -1,3 +1,4 @@
+import type { Timeouts } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "../command.ts";
 import type { LabMachine } from "../machines.ts";
@@ -21,13 +22,13 @@ const WORKING_DIRECTORY = "/tmp";
  */
 export async function runMpiJob(
   machines: readonly LabMachine[],
-  timeoutScale: number,
+  timeouts: Timeouts,
   context: Context,
 ): Promise<void> {
   const [machine] = machines;
   if (machine === undefined) return;
   const count = machines.length;
-  const timeoutMs = SLURM_TIMEOUT_MS * timeoutScale;
+  const timeoutMs = timeouts.ms(SLURM_TIMEOUT_MS);
   await waitFor(async () => (await idleNodes(machine)) === count, {
     what: "SLURM's nodes",
     timeoutMs,

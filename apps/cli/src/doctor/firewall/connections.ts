@@ -1,4 +1,5 @@
 import type { NodeStatus } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 import type { Machine } from "../../machines.ts";
 import { isMember } from "../../best-informed.ts";
 import type { ConnectionFacts } from "../facts.ts";
@@ -42,7 +43,7 @@ export async function tryConnections(
 }
 
 function timeoutOf({ patience: timeoutScale = 1 }: NodeStatus): number {
-  return TIMEOUT_MS * Math.min(timeoutScale, 4);
+  return new Timeouts(Math.min(timeoutScale, 4)).ms(TIMEOUT_MS);
 }
 
 /** Keeps only the failures that both attempts saw. */

@@ -1,5 +1,5 @@
 import { ConfigFileError, durationMs, parseConfigFile } from "@cluster-os/api";
-import { quantity } from "@cluster-os/std";
+import { quantity, Timeouts } from "@cluster-os/std";
 import { listClusterNodes } from "../../api-objects.ts";
 import { clusterConfig } from "../../cluster-config.ts";
 import { parseWhole, parseWords } from "../../arguments.ts";
@@ -25,15 +25,15 @@ const MAX_NODES = 50;
  * CPU time, so it is polled less often, and its ClusterNodes are queried only once they may exist.
  */
 const PACE: Record<LabDriver, Pace> = {
-  nspawn: { timeoutS: 600, pollFactor: 1, patience: 1, queriesEarly: true },
-  qemu: { timeoutS: 3600, pollFactor: 10, patience: 10, queriesEarly: false },
+  nspawn: { timeoutS: 600, pollFactor: 1, timeoutScale: 1, queriesEarly: true },
+  qemu: { timeoutS: 3600, pollFactor: 10, timeoutScale: 10, queriesEarly: false },
 };
 
 interface Pace {
   readonly timeoutS: number;
   /** The polling period, as a multiple of the context's. */
   readonly pollFactor: number;
-  readonly patience: number;
+  readonly timeoutScale: number;
   /** Whether to query ClusterNodes before bootstrap reports that all nodes have joined. */
   readonly queriesEarly: boolean;
 }
@@ -98,12 +98,12 @@ export const up: LabCommand = {
     const config = clusterConfig({
       expect: expect === 0 ? undefined : expect,
       rng: context.rng,
-      patience: pace.patience,
+      timeoutScale: pace.timeoutScale,
       ...(grace !== undefined && { failedServerGrace: grace }),
       ...(maxServers !== undefined && { maxServers }),
       extraLines: values["config-line"] ?? [],
     });
-    const { patience: timeoutScale = 1 } = checkConfig(config);
+    const timeouts = new Timeouts(checkConfig(config).patience);
     const progress = openProgress(context.stdout, () => context.clock.now());
     const { features } = values;
     const options = {
@@ -126,8 +126,8 @@ export const up: LabCommand = {
     const server = await waitForServer(machines, context);
     await showCluster(server, context);
     await useLabMirror(server, context);
-    if (values.mpi) await runMpiJob(machines, timeoutScale, context);
-    await waitForSharedHome(machines, timeoutScale, context);
+    if (values.mpi) await runMpiJob(machines, timeouts, context);
+    await waitForSharedHome(machines, timeouts, context);
     await showFirstLogin(server, context);
     suggest(context);
     return 0;
