@@ -1,4 +1,5 @@
 import type { ChildProcess } from "node:child_process";
+import { constants } from "node:os";
 import type { Readable, Writable } from "node:stream";
 import { execa } from "execa";
 import { LabError } from "../lab-error.ts";
@@ -89,11 +90,12 @@ export async function runProgram(
     options.signal?.addEventListener("abort", kill, { once: true, signal: done.signal });
     if (options.signal?.aborted === true) kill();
     const result = await running;
-    if (result.exitCode === undefined && result.signal === undefined) {
+    const exitCode = result.signal === undefined ? result.exitCode : 128 + constants.signals[result.signal];
+    if (exitCode === undefined) {
       throw new LabError(`could not run a command in ${what}`, { cause: result.cause ?? result });
     }
     return {
-      exitCode: result.exitCode ?? 128 + (result.signal === "SIGKILL" ? 9 : 15),
+      exitCode,
       stdout: textOf(result.stdout),
       stderr: textOf(result.stderr),
     };
