@@ -1,7 +1,7 @@
 import { etc, Point } from "@noble/ed25519";
 
-/** The field prime and the group order of Curve25519 (RFC 7748 section 4.1). */
-export const { p: PRIME, n: ORDER } = Point.CURVE();
+/** The field prime of Curve25519 (RFC 7748 section 4.1). */
+export const { p: PRIME } = Point.CURVE();
 
 /** Returns the modular inverse, or 0 for 0. It is not constant-time, so use it only on public values. */
 export function inverse(value: bigint): bigint {

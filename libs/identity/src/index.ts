@@ -2,7 +2,7 @@
  * Node identity and cryptographic primitives. An Ed25519 key identifies a node, records are signed
  * deterministic CBOR, and secrets are encrypted to one recipient. Nothing here interprets the records.
  */
-export * from "./agreement-proof.ts";
+export { isAgreementKeyProven } from "./agreement-proof.ts";
 export * from "./codec.ts";
 export * from "./keys.ts";
 export * from "./node-id.ts";

@@ -1,10 +1,6 @@
-import {
-  isAgreementKeyProven,
-  proveAgreementKey,
-  type AgreementKey,
-  type NodeId,
-} from "@cluster-os/identity";
+import { isAgreementKeyProven, type AgreementKey, type NodeId } from "@cluster-os/identity";
 import type { WireGuardKeyFiles } from "@cluster-os/identity/drivers";
+import { proveAgreementKey } from "@cluster-os/identity/prover";
 import { planRotation, type RotationPolicy } from "@cluster-os/mesh";
 import { toHex, type Logger } from "@cluster-os/std";
 

@@ -1,4 +1,5 @@
-import { agreementKeyFromPrivate, nodeIdOf, proveAgreementKey, type NodeId } from "@cluster-os/identity";
+import { agreementKeyFromPrivate, nodeIdOf, type NodeId } from "@cluster-os/identity";
+import { proveAgreementKey } from "@cluster-os/identity/prover";
 import { chooseAddressPlan } from "@cluster-os/mesh";
 import { expect } from "chai";
 import { meshView } from "../../src/mesh/view.ts";
