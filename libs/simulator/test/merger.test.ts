@@ -1,3 +1,4 @@
+import { planMerger } from "@cluster-os/formation";
 import { expect } from "chai";
 import { simulateMerger } from "../src/index.ts";
 
@@ -30,4 +31,33 @@ describe("two clusters that formed separately and then meet", () => {
         }),
       ).to.have.property("crashes");
   }).timeout(120_000);
+});
+
+describe("the merge simulation detects a planner that", () => {
+  const run = (isUsed: readonly [boolean, boolean], plan: typeof planMerger) => () =>
+    simulateMerger({ seed: 40, sides: [2, 2], isUsed, plan });
+
+  it("ignores whether clusters are in use", () => {
+    const plan: typeof planMerger = ({ own, others, ...rest }) =>
+      planMerger({
+        ...rest,
+        own: { ...own, isInUse: false },
+        others: others.map((other) => ({ ...other, isInUse: false })),
+      });
+    expect(run([true, true], plan)).to.throw("is in use and dissolves");
+  });
+
+  it("dissolves without the other cluster's response", () => {
+    const plan: typeof planMerger = ({ others: [other] }) =>
+      other ? { kind: "dissolve", into: other.clusterId } : { kind: "wait" };
+    expect(run([false, false], plan)).to.throw("dissolved into each other");
+  });
+
+  it("never responds to a cluster that yields", () => {
+    const plan: typeof planMerger = (seen) => {
+      const step = planMerger(seen);
+      return step.kind === "stay" ? { kind: "wait" } : step;
+    };
+    expect(run([true, false], plan)).to.throw("all is settled");
+  });
 });

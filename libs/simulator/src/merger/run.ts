@@ -1,9 +1,16 @@
-import { planMerger, type NodeProtocolEffect } from "@cluster-os/formation";
+import {
+  mergeDecisionOf,
+  MergePasses,
+  ownClusterReport,
+  planMerger,
+  type NodeProtocolEffect,
+} from "@cluster-os/formation";
 import {
   describeError,
   randomInteger,
   seededRng,
   shuffled,
+  Timeouts,
   toHex,
   type Instant,
   type Rng,
@@ -16,7 +23,7 @@ import { Runner } from "../runner.ts";
 import { SimulatedMachine, type MachineRunner } from "../simulated-machine.ts";
 import { Timeline } from "../timeline.ts";
 import { Trace } from "../trace.ts";
-import { ModelApi, type MergerPlan } from "./model-api.ts";
+import { ModelApi } from "./model-api.ts";
 
 export interface MergerRunOptions {
   readonly seed: number;
@@ -26,8 +33,8 @@ export interface MergerRunOptions {
   readonly isUsed: readonly [boolean, boolean];
   /** Whether to inject crashes, partitions and user activity during the merge. Defaults to false. */
   readonly isDisturbed?: boolean;
-  /** Overridden only by tests. */
-  readonly plan?: MergerPlan;
+  /** Tests substitute a broken planner to show that the bug is detected. */
+  readonly plan?: typeof planMerger;
 }
 
 export interface MergerRunReport {
@@ -72,6 +79,8 @@ class MergerRun {
   readonly #apis = new Map<string, ModelApi>();
   /** The nodes that are resetting after their cluster dissolved, each with its start count at that time. */
   readonly #resetting = new Map<SimulatedMachine, number>();
+  /** The merge state of each server that has led, and the start of its process and the time at which it last did. */
+  readonly #leaders = new Map<SimulatedMachine, { passes: MergePasses; starts: number; ledAt: Instant }>();
   #crashes = 0;
 
   constructor(options: MergerRunOptions) {
@@ -171,31 +180,45 @@ class MergerRun {
     this.#timeline.after(ROUND_MS, () => this.#runLeaders());
   }
 
+  /** Runs one pass of the merge controller, with a delay between its read and its write. */
   #lead(server: SimulatedMachine, api: ModelApi): void {
     const { protocol, starts } = server;
     if (!protocol) return;
-    if (api.decision?.kind === "dissolved")
-      return this.#runner.step(server, { kind: "dissolve", into: api.decision.other });
-    const discovered = protocol.otherClusters;
-    if (discovered.length === 0 && api.decision?.kind !== "yields") return;
-    const observation = api.observe(this.#timeline.now, protocol.roster?.entries().length ?? 0, discovered);
+    const passes = this.#passesOf(server);
+    if (passes.isIdle(protocol.otherClusters)) return;
+    const stored = api.read();
+    const pass = passes.start(stored, protocol.otherClusters, this.#timeline.now);
+    if (pass.kind === "dissolved") return this.#runner.step(server, { kind: "dissolve", into: pass.into });
+    if (pass.kind !== "plan") return;
+    const { clusterId, isInUse } = api;
+    const facts = { isInUse, nodes: protocol.roster?.entries().length ?? 0, needsApproval: false };
+    const { plan = planMerger } = this.#options;
+    const step = plan({ own: { clusterId, ...ownClusterReport(stored, facts) }, ...pass.observed });
     this.#timeline.after(3_000 * this.#rng.fraction() ** 3, () => {
       if (server.starts !== starts || !this.#hasQuorum(server)) return;
-      const before = api.decision;
-      api.decide(observation, toHex(this.#rng.bytes(8)), this.#timeline.now);
-      const { decision, clusterId } = api;
-      if (decision !== before)
-        this.#note(
-          server.number,
-          `${short(clusterId)} ${decision?.kind ?? "resumes"} ${short(decision?.other)}`,
-        );
+      let { decision } = stored;
+      if (step.kind !== "wait") {
+        const next = mergeDecisionOf(step, toHex(this.#rng.bytes(8)));
+        if (api.decide(stored.version, next, this.#timeline.now)) {
+          decision = next;
+          this.#note(server.number, `${short(clusterId)} ${next?.kind ?? "resumes"} ${short(next?.other)}`);
+        }
+      }
       this.#checkNoCycle();
-      const { isInUse, nodes } = observation.standing;
       this.#runner.step(server, {
         kind: "standing",
-        standing: { isInUse, nodes, ...(decision && { decision }) },
+        standing: ownClusterReport({ ...stored, decision }, facts),
       });
     });
+  }
+
+  /** Returns the merge state of the server's current process, restarted if the server did not lead in the last round. */
+  #passesOf(server: SimulatedMachine): MergePasses {
+    const [last, { now }] = [this.#leaders.get(server), this.#timeline];
+    const passes = last?.starts === server.starts ? last.passes : new MergePasses(Timeouts.DEFAULT);
+    if (last && now - last.ledAt > 1.5 * ROUND_MS) passes.restart();
+    this.#leaders.set(server, { passes, starts: server.starts, ledAt: now });
+    return passes;
   }
 
   #checkNoCycle(): void {
@@ -251,8 +274,7 @@ class MergerRun {
     if (home && !this.#apis.has(clusterId)) throw new Error(`${machine.number} creates a cluster again`);
     machine.homeId = clusterId;
     this.#note(machine.number, `is in ${short(clusterId)}`);
-    if (!this.#apis.has(clusterId))
-      this.#apis.set(clusterId, new ModelApi(clusterId, this.#options.plan ?? planMerger));
+    if (!this.#apis.has(clusterId)) this.#apis.set(clusterId, new ModelApi(clusterId));
   }
 
   #admit(server: SimulatedMachine, nodeId: SimulatedMachine["nodeId"]): void {

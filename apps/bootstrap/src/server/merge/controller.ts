@@ -2,10 +2,14 @@ import { isDeepStrictEqual } from "node:util";
 import type { MergerDecision, ClusterReportPayload } from "@cluster-os/admission";
 import {
   mergeBlocker,
+  mergeDecisionOf,
+  MergePasses,
+  ownClusterReport,
   planMerger,
   type MergerStep,
   type OtherCluster,
   type OwnClusterReport,
+  type StoredMergeState,
 } from "@cluster-os/formation";
 import {
   describeError,
@@ -16,7 +20,7 @@ import {
   type Rng,
   type Timeouts,
 } from "@cluster-os/std";
-import type { MergeStateObject, StoredMergeState } from "./object.ts";
+import type { MergeStateObject } from "./object.ts";
 
 /** The other clusters with the same join key that this node's protocol has discovered. */
 export interface OtherClusters {
@@ -54,31 +58,27 @@ export type MergeStatus =
   /** `host` is the cluster that requires approval for new nodes, which blocks the merge. */
   | { readonly kind: "barred"; readonly other: string; readonly host: string };
 
-/** The time for all API servers to start rejecting new objects after a decision to yield. They need less than a second. */
-const SETTLE_MS = 8_000;
 /** How long the result of a usage check is reused while no decision depends on it. */
 const USAGE_CACHE_MS = 10_000;
 
 /**
  * Merges this cluster with another one that was bootstrapped while the two could not reach each other. Runs on the leader.
- * `planMerger` decides, and each decision is written to etcd before it is announced.
+ * `MergePasses` and `planMerger` decide, and each decision is written to etcd before it is announced.
  */
 export class MergeController {
   readonly #options: MergeControllerOptions;
-  /** Whether the last pass found no other cluster and no unfinished merge. */
-  #isAlone = false;
-  /** When this server first saw the current decision. */
-  #known: { readonly id: string; readonly since: Instant } | undefined;
+  readonly #passes: MergePasses;
   #lastUsage: { readonly use: string | undefined; readonly at: Instant } | undefined;
   #status: MergeStatus | undefined;
 
   constructor(options: MergeControllerOptions) {
     this.#options = options;
+    this.#passes = new MergePasses(options.timeouts);
   }
 
   /** Clears the cached state, because another server may have been the leader in the meantime. */
   restart(): void {
-    this.#isAlone = false;
+    this.#passes.restart();
     this.#lastUsage = undefined;
   }
 
@@ -101,39 +101,21 @@ export class MergeController {
   }
 
   async #round(): Promise<void> {
-    const { others, object, clock, timeouts, clusterId } = this.#options;
+    const { others, object, clock, clusterId, nodeCount, needsApproval } = this.#options;
     const discovered = others.discovered();
-    if (discovered.length === 0 && this.#isAlone) return;
+    if (this.#passes.isIdle(discovered)) return;
     const stored = await object.read();
-    const { decision } = stored;
-    // The leader that decided this may have died before it announced it.
-    if (decision?.kind === "dissolved") return others.dissolve(decision.other);
-    const partners = partnersOf(stored, discovered);
-    if (stored.isDissolveRequested && decision?.kind !== "yields" && (this.#isAlone || partners.length === 0))
-      return this.#dropDissolveRequest(decision);
-    this.#isAlone = discovered.length === 0 && decision?.kind !== "yields";
-    if (this.#isAlone) return this.#setStatus({ kind: "alone" });
-    if (decision?.id !== this.#known?.id) this.#known = decision && { id: decision.id, since: clock.now() };
-    // Evaluate this before the usage check, so that the check sees every object created before the freeze.
-    const isSettled = this.#known !== undefined && clock.now() - this.#known.since >= timeouts.ms(SETTLE_MS);
+    const pass = this.#passes.start(stored, discovered, clock.now());
+    if (pass.kind === "dissolved") return others.dissolve(pass.into);
+    if (pass.kind === "drop-request") return this.#dropDissolveRequest(stored.decision);
+    if (pass.kind === "alone") return this.#setStatus({ kind: "alone" });
     const use = await this.#checkUsage(stored);
-    const standing = this.#standing(stored, use);
-    const own = { clusterId, ...standing, ...(decision && { decision }) };
-    const step = planMerger({ own, others: partners, isSettled, isGivenUp: stored.isDissolveRequested });
-    const next = await this.#decide(step, stored);
-    await others.announce({ ...standing, ...(next && { decision: next }) });
+    const facts = { isInUse: use !== undefined, nodes: nodeCount(), needsApproval: needsApproval() };
+    const own = { clusterId, ...ownClusterReport(stored, facts) };
+    const next = await this.#decide(planMerger({ own, ...pass.observed }), stored);
+    await others.announce(ownClusterReport({ ...stored, decision: next }, facts));
     await this.#setStatus(statusOf({ own, decision: next, discovered, use }));
     if (next?.kind === "dissolved") await others.dissolve(next.other);
-  }
-
-  #standing(
-    { isDissolveRequested }: StoredMergeState,
-    use: string | undefined,
-  ): Omit<OwnClusterReport, "decision"> {
-    const { nodeCount, needsApproval } = this.#options;
-    // A cluster that an administrator dissolved ranks below every other cluster.
-    const nodes = isDissolveRequested ? 0 : nodeCount();
-    return { isInUse: use !== undefined, nodes, ...(needsApproval() && { needsApproval: true }) };
   }
 
   async #checkUsage({ decision, isDissolveRequested }: StoredMergeState): Promise<string | undefined> {
@@ -152,16 +134,13 @@ export class MergeController {
   async #decide(step: MergerStep, stored: StoredMergeState): Promise<MergerDecision | undefined> {
     if (step.kind === "wait") return stored.decision;
     const { object, rng, logger } = this.#options;
-    const next = decisionOf(step, toHex(rng.bytes(8)));
+    const next = mergeDecisionOf(step, toHex(rng.bytes(8)));
     if (!(await object.decide(next))) return stored.decision;
     logger.warn("made a merge decision about another cluster", { ...step });
     return next;
   }
 
-  /**
-   * Drops an administrator's request to dissolve this cluster when no other cluster has reported its state. The request applies
-   * immediately or not at all, because the cluster may hold much more data by the time another one appears.
-   */
+  /** Rewriting the decision removes the request. */
   async #dropDissolveRequest(decision: MergerDecision | undefined): Promise<void> {
     const { object, logger } = this.#options;
     if (await object.decide(decision))
@@ -172,34 +151,6 @@ export class MergeController {
     const hasChanged = !isDeepStrictEqual(status, this.#status);
     this.#status = status;
     if (hasChanged) await this.#options.onStatus(status);
-  }
-}
-
-/**
- * Returns the clusters that this one may merge with. A request to dissolve applies only to the cluster that this one first yields
- * to, not to clusters that appear later.
- */
-function partnersOf(
-  { decision, isDissolveRequested }: StoredMergeState,
-  discovered: readonly OtherCluster[],
-): readonly ClusterReportPayload[] {
-  const reported = discovered.flatMap(({ standing }) => standing ?? []);
-  if (!isDissolveRequested || decision?.kind !== "yields") return reported;
-  return reported.filter(({ clusterId }) => clusterId === decision.other);
-}
-
-function decisionOf(step: Exclude<MergerStep, { kind: "wait" }>, id: string): MergerDecision | undefined {
-  switch (step.kind) {
-    case "yield":
-      return { kind: "yields", id, other: step.to };
-    case "stay":
-      return { kind: "stays", id, other: step.other, answers: step.answers };
-    case "dissolve":
-      return { kind: "dissolved", id, other: step.into };
-    case "resume":
-      return undefined;
-    default:
-      return step satisfies never;
   }
 }
 

@@ -6,17 +6,11 @@ import {
   MERGER_OBJECT,
   NAMESPACE,
 } from "@cluster-os/api";
+import { isFrozenBy, type StoredMergeState } from "@cluster-os/formation";
 import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/kube";
 import { createOnce } from "../kube.ts";
 
 const NAME = { name: MERGER_OBJECT, namespace: NAMESPACE };
-
-/** This cluster's merge decision, as stored in etcd. */
-export interface StoredMergeState {
-  readonly decision: MergerDecision | undefined;
-  /** Whether an administrator has requested to dissolve this cluster and discard its contents. */
-  readonly isDissolveRequested: boolean;
-}
 
 /** The ConfigMap that stores the merge decision. Every write is conditional on the resource version that was read. */
 export class MergeStateObject {
@@ -63,7 +57,7 @@ function toObject(
 ): ConfigMap {
   const { [MERGER_FROZEN_LABEL]: _label, ...others } = labels;
   const { [ABANDONED_ANNOTATION]: _request, ...otherAnnotations } = annotations;
-  const isFrozen = decision?.kind === "yields" || decision?.kind === "dissolved";
+  const isFrozen = isFrozenBy(decision);
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
