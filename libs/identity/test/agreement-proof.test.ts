@@ -1,9 +1,11 @@
-import { seededRng } from "@cluster-os/std";
+import { seededRng, toHex } from "@cluster-os/std";
 import { expect } from "chai";
 import fc from "fast-check";
 import {
+  agreementKeyFromPrivate,
   generateAgreementKey,
   generateIdentity,
+  identityFromSeed,
   isAgreementKeyProven,
   proveAgreementKey,
 } from "../src/index.ts";
@@ -51,6 +53,29 @@ describe("proof of possession of an agreement key", () => {
   it("is deterministic", () => {
     const { key, nodeId } = pair(4);
     expect(proveAgreementKey(key, PURPOSE, nodeId)).to.deep.equal(proveAgreementKey(key, PURPOSE, nodeId));
+  });
+
+  it("has the same bytes as in released versions", () => {
+    // Created by commit 2c63ed8. The Ed25519 sign bit is 0 for the key of ones, and 1 for the others.
+    const proofs = [
+      [
+        0,
+        "7634b692619bd4cbbc584c9d0a69fb5477597aef952e72f743991329a5170ab6d08913434df6880bcf76c7f4af41e7d457f7333f297484e07e781738e2740d01",
+      ],
+      [
+        1,
+        "8872b957c5a718b2cbd706be31914656dcbc168d17baeaa9d2bc6306914e90792b97ca05990ea3e223bd04dc63e14725c25da0b98e9de9bbfa897e9733391307",
+      ],
+      [
+        255,
+        "4e504b46bd5a443bf8ab8ecfd763739b39f6af376330e53fc316b1dc14c2dbe5cd43000bfd228c8085dcd09669f50114a15446992a4c5aa5de57d4d16e8b3409",
+      ],
+    ] as const;
+    const { nodeId } = identityFromSeed(new Uint8Array(32).fill(7));
+    for (const [fill, proof] of proofs) {
+      const key = agreementKeyFromPrivate(new Uint8Array(32).fill(fill));
+      expect(toHex(proveAgreementKey(key, "wireguard-key", nodeId))).to.equal(proof);
+    }
   });
 
   it("rejects arbitrary bytes", () => {

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { invariant } from "@cluster-os/std";
-import { formatAddress, formatNetwork, isNetwork, overlaps, parseNetwork, size } from "./cidr.ts";
+import { formatIpv4, overlaps, parseCidr } from "@cluster-os/std/ip";
+import { formatNetwork, parseNetwork } from "./cidr.ts";
 import type { HostNetwork } from "./host-networks.ts";
 
 const Cidr = z.string().refine(isPlainNetwork, "an IPv4 network such as 10.86.0.0/16");
@@ -70,7 +71,7 @@ export function decisiveSubnets(subnets: readonly string[]): readonly string[] {
 
 function narrowestOverlap(plan: AddressPlan, subnets: readonly string[]): string | undefined {
   return subnets
-    .filter((subnet) => Object.values(plan).some((cidr) => overlapWithin([cidr, subnet])))
+    .filter((subnet) => Object.values(plan).some((cidr) => overlaps(cidr, subnet)))
     .sort((left, right) => prefix(right) - prefix(left))[0];
 }
 
@@ -85,7 +86,7 @@ export function planOverlaps(
   return networks
     .filter(({ kind, cidr }) => kind !== "name-server" || cidr !== clusterDns)
     .flatMap((network) =>
-      NETWORK_NAMES.filter((name) => overlapWithin([plan[name], network.cidr])).map((name) => ({
+      NETWORK_NAMES.filter((name) => overlaps(plan[name], network.cidr)).map((name) => ({
         name,
         network,
       })),
@@ -100,21 +101,21 @@ export function describeAddressPlan(plan: AddressPlan): string {
 /** Returns a node's permanent mesh address. */
 export function meshAddress(plan: AddressPlan, index: number): string {
   requireIndex(index);
-  return formatAddress(parseNetwork(plan.mesh).first + index);
+  return formatIpv4(parseNetwork(plan.mesh).first + index);
 }
 
 /** Returns a node's permanent pod network, as a CIDR. */
 export function podNetwork(plan: AddressPlan, index: number): string {
   requireIndex(index);
   return formatNetwork({
-    first: parseNetwork(plan.pods).first + index * size(POD_PREFIX),
+    first: parseNetwork(plan.pods).first + index * 2 ** (32 - POD_PREFIX),
     prefix: POD_PREFIX,
   });
 }
 
 /** Returns the address of the cluster's DNS service. By convention it is the tenth of the service network. */
 export function dnsAddress(plan: AddressPlan): string {
-  return formatAddress(parseNetwork(plan.services).first + 10);
+  return formatIpv4(parseNetwork(plan.services).first + 10);
 }
 
 function requireIndex(index: number): void {
@@ -126,14 +127,14 @@ function requireIndex(index: number): void {
 
 /** Returns whether `text` is a canonical CIDR without host bits. */
 function isPlainNetwork(text: string): boolean {
-  return isNetwork(text) && formatNetwork(parseNetwork(text)) === text;
+  const network = parseCidr(text);
+  return network !== undefined && network.address === network.first;
 }
 
 function prefix(cidr: string): number {
-  return isNetwork(cidr) ? parseNetwork(cidr).prefix : Infinity;
+  return parseCidr(cidr)?.prefix ?? Infinity;
 }
 
 function overlapWithin(cidrs: readonly string[]): boolean {
-  const networks = cidrs.filter(isNetwork).map(parseNetwork);
-  return networks.some((one, at) => networks.slice(at + 1).some((other) => overlaps(one, other)));
+  return cidrs.some((one, at) => cidrs.slice(at + 1).some((other) => overlaps(one, other)));
 }

@@ -1,4 +1,5 @@
-import { formatAddress, formatNetwork, isNetwork, parseNetwork } from "./cidr.ts";
+import { formatIpv4, parseCidr } from "@cluster-os/std/ip";
+import { formatNetwork, parseNetwork } from "./cidr.ts";
 
 /** An IPv4 range that a host uses for something other than the cluster. */
 export interface HostNetwork {
@@ -49,7 +50,7 @@ export function hostNetworks({
 
 /** Whether `cidr` is an IPv4 range outside of loopback and link-local, as a DHCP lease or a static address is. */
 export function isRoutable(cidr: string): boolean {
-  return isNetwork(cidr) && !/^(127\.|169\.254\.)/.test(cidr);
+  return parseCidr(cidr) !== undefined && !/^(127\.|169\.254\.)/.test(cidr);
 }
 
 /** Parses the format of proc_net(5). Addresses are hexadecimal and little-endian on all supported architectures. */
@@ -59,7 +60,7 @@ function parseRoutes(table: string): readonly HostNetwork[] {
     if (![destination, mask].every((word) => /^[0-9A-F]{8}$/i.test(word))) return [];
     const prefix = Math.clz32(~Buffer.from(mask, "hex").readUInt32LE());
     if (prefix < SHORTEST_ROUTE_PREFIX) return [];
-    const address = formatAddress(Buffer.from(destination, "hex").readUInt32LE());
+    const address = formatIpv4(Buffer.from(destination, "hex").readUInt32LE());
     return [{ kind: "route", cidr: `${address}/${prefix}`, device }];
   });
 }

@@ -1,6 +1,7 @@
+import { overlaps } from "@cluster-os/std/ip";
 import { expect } from "chai";
 import fc from "fast-check";
-import { overlaps, parseNetwork, size } from "../src/cidr.ts";
+import { parseNetwork } from "../src/cidr.ts";
 import {
   AddressPlan,
   chooseAddressPlan,
@@ -15,7 +16,7 @@ const plan = chooseAddressPlan([]);
 const index = fc.integer({ min: 1, max: MAX_INDEX });
 const isInside = (inner: string, outer: string): boolean => {
   const [small, large] = [parseNetwork(inner), parseNetwork(outer)];
-  return small.first >= large.first && small.first + size(small.prefix) <= large.first + size(large.prefix);
+  return small.first >= large.first && small.last <= large.last;
 };
 
 describe("address plan", () => {
@@ -43,11 +44,7 @@ describe("address plan", () => {
 
   it("has no overlapping networks", () => {
     for (const { lan } of lans) {
-      const [mesh, pods, services] = Object.values(chooseAddressPlan(lan)).map(parseNetwork) as [
-        never,
-        never,
-        never,
-      ];
+      const { mesh, pods, services } = chooseAddressPlan(lan);
       expect(overlaps(mesh, pods) || overlaps(mesh, services) || overlaps(pods, services)).to.equal(false);
     }
   });
@@ -65,9 +62,7 @@ describe("address plan", () => {
         expect(isInside(`${meshAddress(plan, one)}/32`, plan.mesh)).to.equal(true);
         expect(isInside(podNetwork(plan, one), plan.pods)).to.equal(true);
         expect(meshAddress(plan, one) === meshAddress(plan, other)).to.equal(one === other);
-        expect(overlaps(parseNetwork(podNetwork(plan, one)), parseNetwork(podNetwork(plan, other)))).to.equal(
-          one === other,
-        );
+        expect(overlaps(podNetwork(plan, one), podNetwork(plan, other))).to.equal(one === other);
       }),
     );
   });
@@ -109,9 +104,8 @@ describe("address plan", () => {
         ),
         (taken) => {
           try {
-            const chosen = Object.values(chooseAddressPlan(taken)).map(parseNetwork);
-            for (const one of taken)
-              expect(chosen.some((network) => overlaps(network, parseNetwork(one)))).to.equal(false);
+            const chosen = Object.values(chooseAddressPlan(taken));
+            for (const one of taken) expect(chosen.some((network) => overlaps(network, one))).to.equal(false);
           } catch (error) {
             expect(error).to.be.instanceOf(NoAddressPlanError);
           }

@@ -1,6 +1,6 @@
 import { equalBytes } from "@cluster-os/std";
 import type { DeviceState, PeerState } from "@cluster-os/mesh";
-import { formatAddress } from "./address.ts";
+import { formatIp } from "@cluster-os/std/ip";
 import {
   readAttributes,
   readText,
@@ -110,7 +110,7 @@ function parseAllowedIp(attributes: readonly Attribute[]): string {
     throw new NetlinkFormatError(
       `an allowed address of ${address.length} bytes, family ${family}, /${prefix}`,
     );
-  return `${formatAddress(address)}/${prefix}`;
+  return `${formatIp(address)}/${prefix}`;
 }
 
 /** Copies the key, because the kernel's response is wiped afterwards. */

@@ -1,5 +1,6 @@
 import { parseEndpoint } from "@cluster-os/mesh";
-import { formatAddress, parseAddress } from "./address.ts";
+import { formatIp } from "@cluster-os/std/ip";
+import { parseAddress } from "./address.ts";
 import { viewOf } from "./netlink/attributes.ts";
 import { NetlinkFormatError } from "./netlink/errors.ts";
 import { AF } from "./uapi.ts";
@@ -38,9 +39,9 @@ export function formatEndpoint(
   { address, port, scopeId }: SocketAddress,
   zoneOf: (index: number) => string | undefined,
 ): string {
-  if (address.length === 4) return `${formatAddress(address)}:${port}`;
+  if (address.length === 4) return `${formatIp(address)}:${port}`;
   const zone = scopeId === 0 ? "" : `%${zoneOf(scopeId) ?? scopeId}`;
-  return `[${formatAddress(address)}${zone}]:${port}`;
+  return `[${formatIp(address)}${zone}]:${port}`;
 }
 
 export function encodeSocketAddress({ address, port, scopeId }: SocketAddress): Uint8Array {

@@ -2,7 +2,8 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { WireGuardError, type DeviceChange, type DeviceState, type PeerChange } from "@cluster-os/mesh";
 import { concatBytes, toHex } from "@cluster-os/std";
-import { formatAddress, parseAddress } from "../src/address.ts";
+import { formatIp } from "@cluster-os/std/ip";
+import { parseAddress } from "../src/address.ts";
 import { encodeChange, zonesOf } from "../src/configure.ts";
 import { KernelWireGuard } from "../src/index.ts";
 import { attribute, readAttributes } from "../src/netlink/attributes.ts";
@@ -82,11 +83,11 @@ function stateOf({ name, publicKey, listenPort, peers }: ModelDevice): DeviceSta
       const at = peer.socketAddress?.length ? readSocketAddress(peer.socketAddress) : undefined;
       const zone = at?.scopeId ? `%${zoneOf(at.scopeId) ?? at.scopeId}` : "";
       const host =
-        at && (at.address.length === 4 ? formatAddress(at.address) : `[${formatAddress(at.address)}${zone}]`);
+        at && (at.address.length === 4 ? formatIp(at.address) : `[${formatIp(at.address)}${zone}]`);
       return {
         publicKey: peer.publicKey,
         ...(at && { endpoint: `${host}:${at.port}` }),
-        allowedIps: peer.allowedIps.map(({ address, prefix }) => `${formatAddress(address)}/${prefix}`),
+        allowedIps: peer.allowedIps.map(({ address, prefix }) => `${formatIp(address)}/${prefix}`),
         ...(peer.keepaliveS > 0 && { persistentKeepaliveS: peer.keepaliveS }),
         ...(handshakeMs > 0 && { latestHandshakeMs: handshakeMs }),
         rxBytes: Number(peer.rxBytes),
@@ -143,7 +144,7 @@ describe("encoding properties", () => {
     fc.assert(
       fc.property(
         fc.oneof(v4, v6),
-        (bytes) => void expect(parseAddress(formatAddress(bytes))).to.deep.equal(bytes),
+        (bytes) => void expect(parseAddress(formatIp(bytes))).to.deep.equal(bytes),
       ),
     );
     fc.assert(fc.property(fc.oneof(fc.string(), fc.ipV6(), fc.ipV4()), (text) => void parseAddress(text)));
@@ -154,7 +155,7 @@ describe("encoding properties", () => {
       fc.property(socketAddress, (input) => {
         expect(readSocketAddress(encodeSocketAddress(input))).to.deep.equal(input);
         const zone = input.scopeId === 0 ? "" : `%${zoneOf(input.scopeId) ?? input.scopeId}`;
-        const host = formatAddress(input.address);
+        const host = formatIp(input.address);
         const text = input.address.length === 4 ? host : `[${host}${zone}]`;
         const read = readEndpoint(`${text}:${input.port}`);
         expect(read).to.deep.include({ address: input.address, port: input.port });
@@ -257,7 +258,7 @@ describe("garbage", () => {
   });
 });
 
-const cidr = network.map(({ address, prefix }) => `${formatAddress(address)}/${prefix}`);
+const cidr = network.map(({ address, prefix }) => `${formatIp(address)}/${prefix}`);
 const peerChange: fc.Arbitrary<PeerChange> = fc.oneof(
   {
     weight: 5,

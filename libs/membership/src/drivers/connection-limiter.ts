@@ -1,4 +1,4 @@
-import { isIPv6 } from "node:net";
+import { parseIp } from "@cluster-os/std/ip";
 
 /** Limits on open connections and buffered bytes, per source and in total. */
 export interface Limits {
@@ -68,10 +68,7 @@ export class ConnectionLimiter {
  */
 export function sourceOf(host: string): string {
   const address = host.replace(/^\[|\]$/g, "");
-  if (!isIPv6(address) || /^fe[89ab]/i.test(address)) return address;
-  const [left = [], right = []] = address
-    .split("::")
-    .map((part) => part.split(":").filter((group) => group !== ""));
-  const zeros = Array.from({ length: 8 - left.length - right.length }, () => "0");
-  return [...left, ...zeros, ...right].slice(0, 4).join(":");
+  const parsed = parseIp(address.replace(/%.*$/, ""));
+  if (parsed?.kind() !== "ipv6" || parsed.range() === "linkLocal") return address;
+  return parsed.toNormalizedString().split(":").slice(0, 4).join(":");
 }

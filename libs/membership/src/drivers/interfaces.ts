@@ -1,4 +1,5 @@
 import { networkInterfaces } from "node:os";
+import { formatIpv4, parseCidr } from "@cluster-os/std/ip";
 
 /** A network interface that gossip uses, with its addresses. */
 export interface NetworkInterface {
@@ -30,12 +31,6 @@ export function readInterfaces(isWanted: (name: string) => boolean): NetworkInte
  * /32.
  */
 export function broadcastAddress(cidr: string): string | undefined {
-  const [address, prefixText] = cidr.split("/") as [string, string | undefined];
-  const octets = address.split(".").map(Number);
-  const prefix = Number(prefixText);
-  if (octets.length !== 4 || !(prefix >= 1 && prefix <= 30)) return undefined;
-  const host = 2 ** (32 - prefix);
-  const value = octets.reduce((sum, octet) => sum * 256 + octet, 0);
-  const last = Math.floor(value / host) * host + host - 1;
-  return [24, 16, 8, 0].map((shift) => Math.floor(last / 2 ** shift) % 256).join(".");
+  const network = parseCidr(cidr);
+  return network && network.prefix >= 1 && network.prefix <= 30 ? formatIpv4(network.last) : undefined;
 }

@@ -7,6 +7,7 @@ import { readGpus, readLinks } from "@cluster-os/hardware";
 import { fileChanged, runProgram, tryProgram } from "@cluster-os/host";
 import type { Trigger } from "@cluster-os/reconcile";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { formatIpv4, parseCidr } from "@cluster-os/std/ip";
 import type { DiskFacts, Gpu } from "./health.ts";
 
 export interface Lan extends LanAddress {
@@ -91,12 +92,10 @@ export class CheckedHost {
     return (await readLinks(this.#root))
       .toSorted((left, right) => (right.speedMbps ?? 0) - (left.speedMbps ?? 0))
       .flatMap(({ name }) =>
-        (interfaces[name] ?? []).flatMap(({ family, address, netmask, cidr }) => {
-          const prefix = cidr?.split("/")[1] ?? "32";
-          if (family !== "IPv4" || prefix === "32" || address.startsWith("169.254.")) return [];
-          const mask = netmask.split(".");
-          const network = address.split(".").map((octet, at) => Number(octet) & Number(mask[at]));
-          return [{ name, address, subnet: `${network.join(".")}/${prefix}` }];
+        (interfaces[name] ?? []).flatMap(({ address, cidr }) => {
+          const network = parseCidr(cidr ?? "");
+          if (!network || network.prefix === 32 || address.startsWith("169.254.")) return [];
+          return [{ name, address, subnet: `${formatIpv4(network.first)}/${network.prefix}` }];
         }),
       );
   }
