@@ -70,7 +70,7 @@ export const PACKAGES = {
   "cluster-os-image": {
     kind: "image",
     units: [
-      "cluster-os-{console,installer,setup,ssh-host-keys,wifi-retry}.*",
+      "cluster-os-{console,emulated,installer,setup,ssh-host-keys,wifi-retry}.*",
       "{getty@*,iwd,systemd-networkd-wait-online}.service.d",
       "has-login",
       "rescue-getty",
