@@ -169,6 +169,16 @@ describe("the cluster-wide configuration", () => {
       expect(text.replaceAll('"', "")).to.include(part);
   });
 
+  it("slows etcd's progress reports and stops object counts on slow nodes only", () => {
+    const argument = (scale: number, name: string) =>
+      new RegExp(`name: ${name}\\s+value: "?(\\w+)`).exec(
+        renderInitConfiguration(VERSION, placement(1), token, new Timeouts(scale)),
+      )?.[1];
+    const of = (name: string) => [1, 3, 10, 100].map((scale) => argument(scale, name));
+    expect(of("watch-progress-notify-interval")).to.deep.equal([undefined, "15s", "50s", "2m0s"]);
+    expect(of("etcd-count-metric-poll-period")).to.deep.equal([undefined, undefined, "0", "0"]);
+  });
+
   it("scales the kubelet's housekeeping interval", () => {
     expect(renderInitConfiguration(VERSION, placement(1), token)).to.not.include("housekeeping");
     const join = renderJoinConfiguration(
@@ -195,6 +205,7 @@ describe("the balancer", () => {
     expect(text).to.include("timeout connect 10000ms");
     expect(text).to.include("timeout check 30000ms");
     expect(text).to.include("inter 10000ms fastinter 5000ms downinter 5000ms");
+    expect(renderBalancerScript(new Timeouts(10))).to.include("LOOK_MS = 2500\n");
   });
 
   it("marks one of several servers down within three seconds, however it fails", () => {

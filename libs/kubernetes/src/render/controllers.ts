@@ -9,6 +9,11 @@ import type { Timeouts } from "@cluster-os/std";
  */
 const POD_TOLERATION_S = 20;
 
+/** Whether a node is so slow that it must give up memory and metrics to save CPU time. */
+export function isVerySlow(timeouts: Timeouts): boolean {
+  return timeouts.scale >= 5;
+}
+
 /** Returns the API server's arguments. On slow nodes it scales the 2 s etcd check timeouts, so that a slow etcd passes. */
 export function apiServerArgs(timeouts: Timeouts): Readonly<Record<string, string>> {
   const toleration = String(timeouts.seconds(POD_TOLERATION_S));
@@ -24,6 +29,8 @@ export function apiServerArgs(timeouts: Timeouts): Readonly<Record<string, strin
     ...common,
     "etcd-healthcheck-timeout": duration(timeouts.seconds(2)),
     "etcd-readycheck-timeout": duration(timeouts.seconds(2)),
+    // Counting the objects of every resource once a minute is most of an idle etcd's reads.
+    ...(isVerySlow(timeouts) && { "etcd-count-metric-poll-period": "0" }),
   };
 }
 

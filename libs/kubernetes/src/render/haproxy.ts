@@ -144,7 +144,7 @@ export function withoutServers(configuration: string): string {
  */
 export function renderBalancerScript(timeouts = Timeouts.DEFAULT): string {
   return `-- Rendered by cluster-os-bootstrap. Changes are overwritten.
-local LOOK_MS = 250
+local LOOK_MS = ${timeouts.ms(250)}
 local LATE_MS = ${timeouts.ms(CHECKS_MS.several.late)}
 -- Longer than an earlier worker lives after a reload: "hard-stop-after".
 local ALONE_AFTER_MS = 4000

@@ -223,10 +223,19 @@ function clusterConfiguration(
     etcd: {
       local: {
         dataDir: PATHS.etcdFolder,
-        extraArgs: args({ ...etcdOptions(timeouts), ...etcdArgs }),
+        extraArgs: args({ ...etcdOptions(timeouts), ...watchProgressArgs(timeouts), ...etcdArgs }),
       },
     },
   };
+}
+
+/**
+ * Scales kubeadm's 5 s between etcd's progress reports, which go to each of the API server's roughly 70 watches. They must stay more
+ * frequent than the compaction, which runs every five minutes.
+ */
+function watchProgressArgs(timeouts: Timeouts): Readonly<Record<string, string>> {
+  if (timeouts.scale === 1) return {};
+  return { "watch-progress-notify-interval": duration(Math.min(timeouts.seconds(5), 120)) };
 }
 
 function kubeletConfiguration(plan: NetworkPlan, timeouts: Timeouts): object {

@@ -1,6 +1,7 @@
 import { Timeouts } from "@cluster-os/std";
 import type { BasePlacement } from "../distribution.ts";
 import type { HostFacts } from "../host-facts.ts";
+import { isVerySlow } from "./controllers.ts";
 import { IMMEDIATE_SHUTDOWN } from "./kubelet.ts";
 
 /**
@@ -61,8 +62,6 @@ const MEMORY: Readonly<Record<Component, string>> = {
 
 /** The API server is the largest process of a node. By default, Go lets its heap grow to twice the live data. */
 const API_SERVER_GC = { name: "GOGC", value: "50" } as const;
-/** From this timeout scale on, a node cannot spare the CPU time that more frequent garbage collection costs. */
-const SLOW_SCALE = 5;
 
 /** The patch that shows whether a node's static pods request memory. */
 export const API_SERVER_PATCH = "kube-apiserver1+strategic.json";
@@ -85,7 +84,7 @@ function renderStaticPods(timeouts: Timeouts, requestsMemory: boolean): Readonly
       const container = {
         name,
         resources: { requests: { cpu: CPU[name], ...(requestsMemory && { memory: MEMORY[name] }) } },
-        ...(name === "kube-apiserver" && timeouts.scale < SLOW_SCALE && { env: [API_SERVER_GC] }),
+        ...(name === "kube-apiserver" && !isVerySlow(timeouts) && { env: [API_SERVER_GC] }),
         ...probes(name, timeouts),
       };
       return [`${name}1+strategic.json`, json({ spec: { containers: [container] } })];
