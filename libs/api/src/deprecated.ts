@@ -36,11 +36,11 @@ export {
 export {
   /** @deprecated Use `quarantinePatch`. */
   quarantinePatch as restingPatch,
-} from "./objects/node-objects.ts";
+} from "./cluster-node/node-objects.ts";
 export {
   /** @deprecated Use `IssuedSlurmToken`. */
   type IssuedSlurmToken as GivenToken,
-} from "./objects/slurm/rest.ts";
+} from "./slurm/rest.ts";
 export {
   /** @deprecated Use `StorageDecision`. */
   type StorageDecision as StorageVerdict,

@@ -3,7 +3,7 @@ import { admissionPolicy } from "../objects/admission-policy.ts";
 import type { PlainObject } from "../objects/kubernetes-object.ts";
 import { isOpenPort } from "../open-port.ts";
 import { findCondition, type Condition } from "../resources/condition.ts";
-import { MPI_PORTS } from "../resources/slurm/node-checks.ts";
+import { MPI_PORTS } from "../slurm/schema/node-checks.ts";
 import { API_LAN_PORT } from "../users/api-access.ts";
 
 /** On each Node: its {@link NodeLan} as JSON. The node's bootstrap writes it. */

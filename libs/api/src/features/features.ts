@@ -1,9 +1,15 @@
 import { environmentsFeature } from "../environments/feature.ts";
 import { jupyterFeature } from "../jupyter/feature.ts";
-import { slurmFeature } from "../objects/slurm/feature.ts";
-import { storageFeature } from "../storage/index.ts";
-import { usersFeature } from "../users/index.ts";
+import { slurmFeature } from "../slurm/feature.ts";
+import { storageFeature } from "../storage/feature.ts";
+import { usersFeature } from "../users/feature.ts";
 import type { AgentRules, Feature } from "./feature.ts";
+
+export * from "../environments/index.ts";
+export * from "../jupyter/index.ts";
+export * from "../slurm/index.ts";
+export * from "../storage/index.ts";
+export * from "../users/index.ts";
 
 /** Every feature. The CRDs, the RBAC rules, the policies and the merge's check follow from this list. */
 export const FEATURES: readonly Feature[] = [

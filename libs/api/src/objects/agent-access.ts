@@ -1,5 +1,5 @@
 import { featureAgentRules } from "../features/features.ts";
-import { ClusterNode } from "../resources/cluster-node.ts";
+import { ClusterNode } from "../cluster-node/cluster-node.ts";
 import { grant, type PlainObject } from "./kubernetes-object.ts";
 import { agentLeaseName, agentUser, MANAGED_BY, NAMESPACE } from "./names.ts";
 

@@ -1,10 +1,10 @@
-import { ClusterNode } from "../resources/cluster-node.ts";
-import { LEASE_SECONDS_MAX } from "../resources/slurm/controller.ts";
-import { SLURM_CLUSTER_NAME } from "../resources/slurm-cluster.ts";
+import { ClusterNode } from "../cluster-node/cluster-node.ts";
+import { LEASE_SECONDS_MAX } from "../slurm/schema/controller.ts";
+import { SLURM_CLUSTER_NAME } from "../slurm/slurm-cluster.ts";
 import { admissionPolicy } from "./admission-policy.ts";
 import type { PlainObject } from "./kubernetes-object.ts";
 import { agentLeaseName, AGENTS_GROUP, agentUser, NAMESPACE } from "./names.ts";
-import { slurmLeaseName } from "./slurm/names.ts";
+import { slurmLeaseName } from "../slurm/names.ts";
 
 /** The conditions by which other components evaluate a node. A node must not set them on itself. */
 const PROTECTED_CONDITIONS = ["Ready", "SpecApplied", "Member", "IdentityVerified", "RootKeysExposed"];

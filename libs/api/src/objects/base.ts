@@ -1,7 +1,7 @@
 import { loadBalancerPolicyObjects } from "../addons/load-balancer.ts";
 import { FEATURES } from "../features/features.ts";
-import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
-import { ClusterNode } from "../resources/cluster-node.ts";
+import { ClusterConfiguration } from "../cluster-configuration/cluster-configuration.ts";
+import { ClusterNode } from "../cluster-node/cluster-node.ts";
 import { crdOf } from "../resources/crd.ts";
 import type { ResourceDefinition } from "../resources/resource-definition.ts";
 import { recordPolicyObjects } from "./audit.ts";
@@ -10,7 +10,7 @@ import { kubeletAccessObjects } from "./kubelet-access.ts";
 import type { PlainObject } from "./kubernetes-object.ts";
 import { MANAGED_BY, NAMESPACE } from "./names.ts";
 import { mergerPolicyObjects } from "./merger.ts";
-import { operatorPolicyObjects } from "./operator-policy.ts";
+import { operatorPolicyObjects } from "../cluster-node/operator-policy.ts";
 import { revocationPolicyObjects } from "./revocation.ts";
 import { serverAccessObjects } from "./server-access.ts";
 import { workspaceOperatorPolicyObjects } from "./workspace-operator-policy.ts";

@@ -1,6 +1,6 @@
 import { featureAgentRules } from "../features/features.ts";
-import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
-import { ClusterNode } from "../resources/cluster-node.ts";
+import { ClusterConfiguration } from "../cluster-configuration/cluster-configuration.ts";
+import { ClusterNode } from "../cluster-node/cluster-node.ts";
 import { grant, type AccessRule, type PlainObject } from "./kubernetes-object.ts";
 import { MANAGED_BY, NAMESPACE, SERVERS_GROUP } from "./names.ts";
 

@@ -1,7 +1,7 @@
 import type { ListedObject } from "../features/feature.ts";
 import { FEATURES } from "../features/features.ts";
-import { ClusterConfiguration } from "../resources/cluster-configuration.ts";
-import { ClusterNode, type ClusterNodeSpec, type ClusterNodeStatus } from "../resources/cluster-node.ts";
+import { ClusterConfiguration } from "../cluster-configuration/cluster-configuration.ts";
+import { ClusterNode, type ClusterNodeSpec, type ClusterNodeStatus } from "../cluster-node/cluster-node.ts";
 import { apiVersionOf } from "../resources/resource-definition.ts";
 import { BOOTSTRAP_MANAGER, MANAGED_BY, NAMESPACE, ZONE_LABEL } from "./names.ts";
 

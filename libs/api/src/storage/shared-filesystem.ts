@@ -5,7 +5,7 @@ import { listMap } from "../resources/lists.ts";
 import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
 import { patternString } from "../resources/rules.ts";
-import { NodeLabelSelector } from "../resources/slurm/partition.ts";
+import { NodeLabelSelector } from "../slurm/schema/partition.ts";
 import { SHARED_FILESYSTEM_NAME } from "./names.ts";
 import { StorageSize } from "./size.ts";
 

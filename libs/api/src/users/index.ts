@@ -8,4 +8,3 @@ export { NO_GROUPS_GID, userPodDefaults } from "./pod-defaults.ts";
 export * from "./secrets.ts";
 export { foreignKeyProblem } from "../config/ssh-keys.ts";
 export { userKeyProblem, type ConfigUser } from "../config/users.ts";
-export { Users as SlurmUsers } from "../resources/slurm/user.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { matching, withRules, patternString } from "../rules.ts";
+import { matching, withRules, patternString } from "../../resources/rules.ts";
 
 /** SLURM's time format: minutes, colon-separated fields, days and hours, or UNLIMITED. */
 const SLURM_TIME =

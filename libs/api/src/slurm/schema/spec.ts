@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { boundedDuration } from "../duration.ts";
-import { withRules, patternString } from "../rules.ts";
+import { boundedDuration } from "../../resources/duration.ts";
+import { withRules, patternString } from "../../resources/rules.ts";
 import { ExtraConfiguration } from "./configuration.ts";
 import { ControllerPolicy } from "./controller.ts";
 import { MailRelay } from "./mail.ts";

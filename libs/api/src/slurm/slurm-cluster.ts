@@ -1,7 +1,7 @@
-import type { ResourceMetadata } from "./metadata.ts";
-import { apiVersionOf, type ResourceDefinition } from "./resource-definition.ts";
-import { SLURM_CLUSTER_DEFAULTS, SlurmClusterSpecSchema } from "./slurm/spec.ts";
-import { SlurmClusterStatusSchema, type SlurmClusterStatus } from "./slurm/status.ts";
+import type { ResourceMetadata } from "../resources/metadata.ts";
+import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
+import { SLURM_CLUSTER_DEFAULTS, SlurmClusterSpecSchema } from "./schema/spec.ts";
+import { SlurmClusterStatusSchema, type SlurmClusterStatus } from "./schema/status.ts";
 
 /** The name of the one SlurmCluster. A node can belong to only one SLURM cluster. */
 export const SLURM_CLUSTER_NAME = "default";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { patternString } from "../rules.ts";
+import { patternString } from "../../resources/rules.ts";
 
 const HOST = /^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/;
 

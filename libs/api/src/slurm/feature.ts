@@ -1,9 +1,9 @@
 import { quantity } from "@cluster-os/std";
-import type { Feature, ListedObject } from "../../features/feature.ts";
-import { SLURM_CLUSTER_NAME, SlurmCluster } from "../../resources/slurm-cluster.ts";
-import { SlurmToken } from "../../resources/slurm-token.ts";
-import type { SlurmClusterStatus } from "../../resources/slurm/status.ts";
-import { MANAGED_BY } from "../names.ts";
+import type { Feature, ListedObject } from "../features/feature.ts";
+import { SLURM_CLUSTER_NAME, SlurmCluster } from "./slurm-cluster.ts";
+import { SlurmToken } from "./slurm-token.ts";
+import type { SlurmClusterStatus } from "./schema/status.ts";
+import { MANAGED_BY } from "../objects/names.ts";
 import {
   slurmConfigName,
   slurmDatabaseLoginName,

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import type { PlainObject } from "../kubernetes-object.ts";
-import { MANAGED_BY, NAMESPACE } from "../names.ts";
+import type { PlainObject } from "../objects/kubernetes-object.ts";
+import { MANAGED_BY, NAMESPACE } from "../objects/names.ts";
 import { slurmLeaseName } from "./names.ts";
 
 /**

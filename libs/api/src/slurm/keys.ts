@@ -1,7 +1,7 @@
 import { fromBase64, toBase64 } from "@cluster-os/std";
 import { z } from "zod";
-import type { PlainObject } from "../kubernetes-object.ts";
-import { MANAGED_BY, NAMESPACE } from "../names.ts";
+import type { PlainObject } from "../objects/kubernetes-object.ts";
+import { MANAGED_BY, NAMESPACE } from "../objects/names.ts";
 import { slurmKeysName } from "./names.ts";
 
 /** One key that signs SLURM's messages. */

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { MANAGED_BY, NAMESPACE } from "../names.ts";
-import type { PlainObject } from "../kubernetes-object.ts";
+import { MANAGED_BY, NAMESPACE } from "../objects/names.ts";
+import type { PlainObject } from "../objects/kubernetes-object.ts";
 import { slurmConfigName } from "./names.ts";
 
 /** How one node registers with slurmctld: `slurmd -Z --conf`. */

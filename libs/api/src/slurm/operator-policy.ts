@@ -1,8 +1,8 @@
-import { SLURM_CLUSTER_NAME, SlurmCluster } from "../../resources/slurm-cluster.ts";
-import { SLURM_TOKEN_API_VERSION, SlurmToken } from "../../resources/slurm-token.ts";
-import { admissionPolicy } from "../admission-policy.ts";
-import type { PlainObject } from "../kubernetes-object.ts";
-import { MANAGED_BY, NAMESPACE } from "../names.ts";
+import { SLURM_CLUSTER_NAME, SlurmCluster } from "./slurm-cluster.ts";
+import { SLURM_TOKEN_API_VERSION, SlurmToken } from "./slurm-token.ts";
+import { admissionPolicy } from "../objects/admission-policy.ts";
+import type { PlainObject } from "../objects/kubernetes-object.ts";
+import { MANAGED_BY, NAMESPACE } from "../objects/names.ts";
 import { SLURM_OPERATOR_NAME, SLURM_OPERATOR_USER, slurmKeysName, slurmLeaseName } from "./names.ts";
 import {
   SERVICE_LABEL,

@@ -1,7 +1,7 @@
-import { ClusterNode } from "../resources/cluster-node.ts";
-import { admissionPolicy } from "./admission-policy.ts";
-import type { PlainObject } from "./kubernetes-object.ts";
-import { agentLeaseName, agentUser, nodeIndexName, OPERATOR_USER } from "./names.ts";
+import { ClusterNode } from "./cluster-node.ts";
+import { admissionPolicy } from "../objects/admission-policy.ts";
+import type { PlainObject } from "../objects/kubernetes-object.ts";
+import { agentLeaseName, agentUser, nodeIndexName, OPERATOR_USER } from "../objects/names.ts";
 
 /** Conditions that the operator owns. */
 const OWN_CONDITIONS = ["Ready", "SpecApplied"];

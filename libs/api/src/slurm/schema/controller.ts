@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { withRules } from "../rules.ts";
+import { withRules } from "../../resources/rules.ts";
 import { NodeLabelSelector, NodeNameText } from "./partition.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { toBase64, utf8 } from "@cluster-os/std";
-import { SLURM_TOKEN_API_VERSION } from "../../resources/slurm-token.ts";
-import type { PlainObject } from "../kubernetes-object.ts";
-import { MANAGED_BY, NAMESPACE } from "../names.ts";
+import { SLURM_TOKEN_API_VERSION } from "./slurm-token.ts";
+import type { PlainObject } from "../objects/kubernetes-object.ts";
+import { MANAGED_BY, NAMESPACE } from "../objects/names.ts";
 
 /** TCP port of slurmrestd, on the mesh address of the controller's node only. */
 export const SLURM_REST_PORT = 6820;

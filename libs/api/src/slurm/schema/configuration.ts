@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { matching, withRules } from "../rules.ts";
+import { matching, withRules } from "../../resources/rules.ts";
 
 /**
  * The slurm.conf parameters that Cluster-OS writes, in lower case because SLURM ignores case. The cluster

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { FullName, loginName, SshKeys, SYSTEM_NAMES, Uid } from "../../users/fields.ts";
-import { withRules } from "../rules.ts";
+import { withRules } from "../../resources/rules.ts";
 
 /** Accepts the names in `PACKAGE_NAMES`, because stored specs may have them. */
 const UserName = loginName(SYSTEM_NAMES, ["systemd-"]);

@@ -1,4 +1,4 @@
-import { NAMESPACE } from "../names.ts";
+import { NAMESPACE } from "../objects/names.ts";
 
 /** Name of the operator's Deployment, service account and Lease. */
 export const SLURM_OPERATOR_NAME = "slurm-operator";

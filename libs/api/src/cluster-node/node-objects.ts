@@ -1,5 +1,5 @@
-import { CLUSTER_NODE_API_VERSION, ClusterNode, type ClusterNodeObject } from "../resources/cluster-node.ts";
-import type { PlainObject } from "./kubernetes-object.ts";
+import { CLUSTER_NODE_API_VERSION, ClusterNode, type ClusterNodeObject } from "./cluster-node.ts";
+import type { PlainObject } from "../objects/kubernetes-object.ts";
 import { APPLY_ROLES_ANNOTATION } from "./node-roles.ts";
 import {
   agentLeaseName,
@@ -12,7 +12,7 @@ import {
   nodeIndexName,
   QUARANTINED_LABEL,
   QUARANTINED_SINCE_ANNOTATION,
-} from "./names.ts";
+} from "../objects/names.ts";
 
 /** Seconds after its last renewal at which a node's Lease has expired. */
 export const AGENT_LEASE_SECONDS = 15;

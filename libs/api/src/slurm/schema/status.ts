@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { MpiNetworkStatus } from "./node-checks.ts";
-import { Condition } from "../condition.ts";
-import { listMap } from "../lists.ts";
+import { Condition } from "../../resources/condition.ts";
+import { listMap } from "../../resources/lists.ts";
 
 const time = (description: string) => z.iso.datetime().meta({ description, format: "date-time" });
 

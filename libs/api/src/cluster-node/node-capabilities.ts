@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { listMap } from "./lists.ts";
+import { listMap } from "../resources/lists.ts";
 
 const Quantity = z.string().regex(/^[0-9]+(Ki|Mi|Gi|Ti)?$/);
 

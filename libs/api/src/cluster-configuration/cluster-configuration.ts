@@ -3,12 +3,12 @@ import { EnvironmentSettings, ProxySettings } from "../environments/settings.ts"
 import { ImportedImages, RegistrySettings } from "../images/index.ts";
 import { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT } from "../open-port.ts";
 import { ApiAccess } from "../users/api-access.ts";
-import { Condition } from "./condition.ts";
-import { boundedDuration } from "./duration.ts";
-import { listMap } from "./lists.ts";
-import type { ResourceMetadata } from "./metadata.ts";
-import { apiVersionOf, type ResourceDefinition } from "./resource-definition.ts";
-import { withRules } from "./rules.ts";
+import { Condition } from "../resources/condition.ts";
+import { boundedDuration } from "../resources/duration.ts";
+import { listMap } from "../resources/lists.ts";
+import type { ResourceMetadata } from "../resources/metadata.ts";
+import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
+import { withRules } from "../resources/rules.ts";
 
 /** The name of the one ClusterConfiguration. */
 export const CLUSTER_CONFIGURATION_NAME = "cluster";

@@ -1,6 +1,6 @@
-import { CLUSTER_NODE_API_VERSION, ClusterNode, type ClusterNodeObject } from "../resources/cluster-node.ts";
-import type { PlainObject } from "./kubernetes-object.ts";
-import { APPLIED_AT_ANNOTATION, MANAGED_BY, NODE_ID_ANNOTATION, PENDING_LABEL } from "./names.ts";
+import { CLUSTER_NODE_API_VERSION, ClusterNode, type ClusterNodeObject } from "./cluster-node.ts";
+import type { PlainObject } from "../objects/kubernetes-object.ts";
+import { APPLIED_AT_ANNOTATION, MANAGED_BY, NODE_ID_ANNOTATION, PENDING_LABEL } from "../objects/names.ts";
 
 /**
  * Builds the ClusterNode of a node that is waiting for approval. Such a node has no permissions and no Lease.

@@ -6,9 +6,9 @@ import {
   ClusterConfigurationSpecSchema,
   type ClusterConfigurationObject,
   type ClusterConfigurationSpec,
-} from "../resources/cluster-configuration.ts";
-import type { PlainObject } from "./kubernetes-object.ts";
-import { MANAGED_BY } from "./names.ts";
+} from "./cluster-configuration.ts";
+import type { PlainObject } from "../objects/kubernetes-object.ts";
+import { MANAGED_BY } from "../objects/names.ts";
 
 /** The config file fields that seed the ClusterConfiguration, with their paths in its spec. */
 export const SEEDING_FIELDS = {

@@ -1,10 +1,10 @@
 import { z } from "zod";
-import { Condition } from "./condition.ts";
-import { boundedDuration } from "./duration.ts";
-import { listMap } from "./lists.ts";
-import type { ResourceMetadata } from "./metadata.ts";
-import { apiVersionOf, type ResourceDefinition } from "./resource-definition.ts";
-import { patternString } from "./rules.ts";
+import { Condition } from "../resources/condition.ts";
+import { boundedDuration } from "../resources/duration.ts";
+import { listMap } from "../resources/lists.ts";
+import type { ResourceMetadata } from "../resources/metadata.ts";
+import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
+import { patternString } from "../resources/rules.ts";
 
 const SHORTEST_S = 600;
 const LONGEST_S = 86_400;

@@ -3,12 +3,12 @@ import { EnvironmentsNodeStatus } from "../environments/node.ts";
 import { JupyterNodeStatus } from "../jupyter/front-door.ts";
 import { StorageNodeStatus } from "../storage/node.ts";
 import { AccountsNodeStatus } from "../users/node-status.ts";
-import { Condition } from "./condition.ts";
-import { listMap } from "./lists.ts";
-import type { ResourceMetadata } from "./metadata.ts";
+import { Condition } from "../resources/condition.ts";
+import { listMap } from "../resources/lists.ts";
+import type { ResourceMetadata } from "../resources/metadata.ts";
 import { NodeCapabilities } from "./node-capabilities.ts";
-import { apiVersionOf, type ResourceDefinition } from "./resource-definition.ts";
-import { SlurmNodeStatus } from "./slurm/node-status.ts";
+import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
+import { SlurmNodeStatus } from "../slurm/schema/node-status.ts";
 
 const RoleName = z.string().regex(/^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/);
 

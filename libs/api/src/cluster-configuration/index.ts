@@ -1,0 +1,2 @@
+export * from "./cluster-configuration.ts";
+export * from "./initial.ts";

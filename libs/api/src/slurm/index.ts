@@ -1,0 +1,16 @@
+export * from "./config.ts";
+export * from "./database-login.ts";
+export * from "./keys.ts";
+export * from "./lease.ts";
+export * from "./names.ts";
+export * from "./rest.ts";
+export { PARAMETER_VALUE, RESERVED_PARAMETERS } from "./schema/configuration.ts";
+export { LEASE_SECONDS_MAX } from "./schema/controller.ts";
+export * from "./schema/node-checks.ts";
+export * from "./schema/node-status.ts";
+export type { Partition } from "./schema/partition.ts";
+export * from "./schema/spec.ts";
+export * from "./schema/status.ts";
+export { Users as SlurmUsers, type SlurmUser } from "./schema/user.ts";
+export * from "./slurm-cluster.ts";
+export * from "./slurm-token.ts";
