@@ -21,12 +21,17 @@ describe("documents", () => {
   }
 
   const indexes = [
-    { index: "docs/README.md", pages: /^docs\/(?!adr\/\d).*\.md$/ },
+    {
+      index: "docs/README.md",
+      subindexes: ["docs/reference/resources.md"],
+      pages: /^docs\/(?!adr\/\d).*\.md$/,
+    },
     { index: "docs/adr/README.md", pages: /^docs\/adr\/\d.*\.md$/ },
   ];
-  for (const { index, pages } of indexes) {
+  for (const { index, subindexes = [], pages } of indexes) {
     it(`${index} lists every page`, () => {
-      const listed = [index, ...relativeLinks(read(index)).map((link) => targetOf(index, link))];
+      const linked = (file: string) => relativeLinks(read(file)).map((link) => targetOf(file, link));
+      const listed = [index, ...[index, ...subindexes].flatMap(linked)];
       expect(files.filter((file) => pages.test(file) && !listed.includes(file))).to.deep.equal([]);
     });
   }

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { RESOURCE_DEFINITIONS, SlurmToken } from "@cluster-os/api";
 import { expect } from "chai";
 import { parse } from "yaml";
 import { GENERATE_COMMAND, generatedFiles } from "../generate/generated.ts";
@@ -24,6 +25,20 @@ describe("generated files", () => {
           .map((line) => `${path}: ${line}`),
       );
     expect(undocumented).to.deep.equal([]);
+  });
+
+  it("a new resource gets a CRD, a page and a link from its definition alone", () => {
+    const { page: _page, ...token } = SlurmToken;
+    const widget = { ...token, kind: "Widget", singular: "widget", plural: "widgets" };
+    const files = generatedFiles([...RESOURCE_DEFINITIONS, widget]);
+    expect(files.get("infra/crds/widgets.yaml")).to.include("kind: Widget\n");
+    expect(files.get("docs/reference/widget.md")?.match(/^#.*/gm)).to.deep.equal([
+      "# Widget",
+      "## Columns",
+      "## spec",
+      "## status",
+    ]);
+    expect(files.get("docs/reference/resources.md")).to.include("[Widget](widget.md)");
   });
 
   it("the CRD's YAML can be parsed back", () => {

@@ -9,6 +9,7 @@ import { listMap } from "../resources/lists.ts";
 import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
 import { withRules } from "../resources/rules.ts";
+import { SEEDING_FIELDS } from "./seeding-fields.ts";
 
 /** The name of the one ClusterConfiguration. */
 export const CLUSTER_CONFIGURATION_NAME = "cluster";
@@ -234,6 +235,35 @@ export const ClusterConfiguration = {
       isWide: true,
     },
   ],
+  page: {
+    introduction: [
+      `There is one, \`${CLUSTER_CONFIGURATION_NAME}\`. The leading server creates it from its own config file. From then on administrators edit it, every server applies a change within seconds, and those fields of the file are ignored. If it is deleted, the leader recreates it with the last known values.`,
+      {
+        shell: `kubectl edit clusterconfiguration ${CLUSTER_CONFIGURATION_NAME}\nkubectl patch clusterconfiguration ${CLUSTER_CONFIGURATION_NAME} --type=merge --patch='{"spec":{"admission":{"mode":"Approve"}}}'`,
+      },
+      "## Config file fields that only set its initial values",
+      {
+        head: ["[file](config-file.md)", "here"],
+        rows: Object.entries(SEEDING_FIELDS).map(([name, path]) => [`\`${name}\``, `\`spec.${path}\``]),
+      },
+      "All other fields of the config file apply to one node and are always read from the file.",
+    ],
+    sections: [
+      "## Conditions",
+      {
+        head: ["type", "writer", "True means"],
+        rows: [
+          ["Ready", "servers' bootstrap", "the servers have applied the current spec"],
+          [
+            "ServersSettled",
+            "servers' bootstrap",
+            "autopilot plans no change to the servers; otherwise the message gives the change or what it is waiting for",
+          ],
+          ["OnlyCluster", "servers' bootstrap", "no other cluster with the same join key is discovered"],
+        ],
+      },
+    ],
+  },
 } as const satisfies ResourceDefinition;
 
 export const CLUSTER_CONFIGURATION_API_VERSION: string = apiVersionOf(ClusterConfiguration);

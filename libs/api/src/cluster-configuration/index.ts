@@ -1,2 +1,3 @@
 export * from "./cluster-configuration.ts";
 export * from "./initial.ts";
+export * from "./seeding-fields.ts";

@@ -10,15 +10,6 @@ import {
 import type { PlainObject } from "../objects/kubernetes-object.ts";
 import { MANAGED_BY } from "../objects/names.ts";
 
-/** The config file fields that seed the ClusterConfiguration, with their paths in its spec. */
-export const SEEDING_FIELDS = {
-  admission: "admission.mode",
-  maxServers: "servers.maximum",
-  failedServerGrace: "servers.failedServerGrace",
-  certificateLife: "certificateLife",
-  snapshotInterval: "snapshotInterval",
-} as const satisfies Partial<Record<keyof ClusterConfigFile, string>>;
-
 /**
  * Returns the cluster-wide settings from a node's config file. They apply until a ClusterConfiguration
  * exists.

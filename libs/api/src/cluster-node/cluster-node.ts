@@ -9,6 +9,7 @@ import type { ResourceMetadata } from "../resources/metadata.ts";
 import { NodeCapabilities } from "./node-capabilities.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
 import { SlurmNodeStatus } from "../slurm/schema/node-status.ts";
+import { CLUSTER_NODE_PAGE } from "./page.ts";
 
 const RoleName = z.string().regex(/^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/);
 
@@ -288,6 +289,7 @@ export const ClusterNode = {
       isWide: true,
     },
   ],
+  page: CLUSTER_NODE_PAGE,
 } as const satisfies ResourceDefinition;
 
 export type ClusterNodeSpec = z.infer<typeof Spec>;

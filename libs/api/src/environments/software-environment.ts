@@ -12,7 +12,7 @@ import {
   EnvironmentImage,
   EnvironmentSolution,
 } from "./fields.ts";
-import { MAX_ENVIRONMENT_FILE_LENGTH, MAX_ENVIRONMENT_VERSIONS } from "./names.ts";
+import { MAX_ENVIRONMENT_FILE_LENGTH, MAX_ENVIRONMENT_VERSIONS, MAX_ENVIRONMENTS } from "./names.ts";
 
 export const SoftwareEnvironmentSpec = withRules(
   z.object({
@@ -156,6 +156,28 @@ export const SoftwareEnvironment = {
       isWide: true,
     },
   ],
+  page: {
+    introduction: [
+      `A cluster has at most ${MAX_ENVIRONMENTS}, with ${MAX_ENVIRONMENT_VERSIONS} versions in total. Mirrors and the proxy are set in the ` +
+        "[ClusterConfiguration](clusterconfiguration.md). See the [guide](../guides/environments.md).",
+    ],
+    sections: [
+      "## Conditions",
+      {
+        head: ["type", "True means"],
+        rows: [
+          ["Resolved", "the solver has chosen the packages for the current spec"],
+          ["Built", "their image is in the shared file system"],
+          ["Distributed", "every ready node has mounted it, apart from nodes with `spec.unschedulable`"],
+          [
+            "Ready",
+            "it is the default version. While this is False, the version in `status.id` keeps working",
+          ],
+        ],
+      },
+      "workspace-operator writes the status.",
+    ],
+  },
 } as const satisfies ResourceDefinition;
 
 export const SOFTWARE_ENVIRONMENT_API_VERSION: string = apiVersionOf(SoftwareEnvironment);

@@ -11,7 +11,7 @@ export * from "../slurm/index.ts";
 export * from "../storage/index.ts";
 export * from "../users/index.ts";
 
-/** Every feature. The CRDs, the RBAC rules, the policies and the merge's check follow from this list. */
+/** Every feature. The CRDs, reference pages, RBAC rules, policies and the merge's check follow from this list. */
 export const FEATURES: readonly Feature[] = [
   slurmFeature,
   usersFeature,

@@ -114,6 +114,27 @@ export const JupyterHub = {
       isWide: true,
     },
   ],
+  page: {
+    introduction: [
+      "There is one, `default`. It is created once, when the first node has the package `cluster-os-jupyter`. See the [guide](../guides/jupyter.md).",
+    ],
+    sections: [
+      "## Conditions",
+      {
+        head: ["type", "True means"],
+        rows: [
+          ["Ready", "the hub answers, the proxy runs and a node serves the page"],
+          ["Released", "Helm has deployed the current spec"],
+          ["Drifted", "objects of the release were changed by hand"],
+          ["KubeSpawnerReady", "a trial server started in a pod after the last release"],
+          ["SlurmSpawnerReady", "a trial server started in a SLURM job after the last release"],
+          ["FrontDoorReady", "a node serves port 443"],
+          ["CertificateReady", "the requested certificate is in use"],
+        ],
+      },
+      "jupyterhub-operator writes the status.",
+    ],
+  },
 } as const satisfies ResourceDefinition;
 
 export const JUPYTERHUB_API_VERSION: string = apiVersionOf(JupyterHub);

@@ -10,6 +10,22 @@ export interface PrinterColumn {
   readonly isWide?: boolean;
 }
 
+/** A part of a reference page: a paragraph or heading in Markdown, a table, or shell commands. */
+export type PageBlock =
+  | string
+  | { readonly head: readonly string[]; readonly rows: readonly (readonly string[])[] }
+  | { readonly shell: string };
+
+/** The text of a resource's reference page, around its generated tables. Links are relative to docs/reference. */
+export interface ResourcePage {
+  /** Follows the resource's description. */
+  readonly introduction: readonly PageBlock[];
+  /** Follows the table of columns, and has its own headings, such as "## Conditions". */
+  readonly sections: readonly PageBlock[];
+  /** Follows the table of status fields. */
+  readonly statusNotes?: readonly PageBlock[];
+}
+
 /** A custom resource. Its CustomResourceDefinition and its reference page are generated from this. */
 export interface ResourceDefinition {
   readonly group: string;
@@ -28,6 +44,8 @@ export interface ResourceDefinition {
   /** CEL rules on the whole object. Of `metadata`, they can access only the name. */
   readonly rules?: readonly { readonly rule: string; readonly message: string }[];
   readonly columns: readonly PrinterColumn[];
+  /** Without this, the reference page has only the description and the tables. */
+  readonly page?: ResourcePage;
 }
 
 /** "cluster-os.dev/v1alpha1": the apiVersion of a resource's objects. */

@@ -1,5 +1,6 @@
 import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
+import { ROTATE_KEYS_ANNOTATION } from "./names.ts";
 import { SLURM_CLUSTER_DEFAULTS, SlurmClusterSpecSchema } from "./schema/spec.ts";
 import { SlurmClusterStatusSchema, type SlurmClusterStatus } from "./schema/status.ts";
 
@@ -16,6 +17,8 @@ export const SLURM_CLUSTER_CONDITIONS = [
   "KeysSynced",
 ] as const;
 export type SlurmClusterCondition = (typeof SLURM_CLUSTER_CONDITIONS)[number];
+
+const NAME_RULE = `there is one SlurmCluster, and its name is ${SLURM_CLUSTER_NAME}: a node can belong to only one SLURM cluster`;
 
 export const SlurmCluster = {
   group: "cluster-os.dev",
@@ -34,7 +37,7 @@ export const SlurmCluster = {
   rules: [
     {
       rule: `self.metadata.name == '${SLURM_CLUSTER_NAME}'`,
-      message: `there is one SlurmCluster, and its name is ${SLURM_CLUSTER_NAME}: a node can belong to only one SLURM cluster`,
+      message: NAME_RULE,
     },
   ],
   columns: [
@@ -92,6 +95,35 @@ export const SlurmCluster = {
       isWide: true,
     },
   ],
+  page: {
+    introduction: [
+      `${NAME_RULE}. If none exists, slurm-operator creates one that includes ` +
+        "every node. See the [example](../examples/slurmcluster.yaml).",
+    ],
+    sections: [
+      "## Conditions",
+      {
+        head: ["type", "True means"],
+        rows: [
+          ["Ready", "a controller runs with the current configuration, and at least one node accepts jobs"],
+          ["ControllerAvailable", "slurmctld runs on the node that was chosen for it"],
+          ["StateReplicated", "a quorum of the replicas has all of the controller's saved state"],
+          ["FailoverReady", "another node could take over now without losing saved state"],
+          [
+            "ConfigApplied",
+            "slurmctld runs with the rendered configuration; if it rejects the configuration, the message has its error",
+          ],
+          ["KeysSynced", "every responding node has the current keys"],
+        ],
+      },
+      "All are written by slurm-operator. There is no `phase`.",
+      "## Annotations",
+      {
+        head: ["annotation", "meaning"],
+        rows: [[`\`${ROTATE_KEYS_ANNOTATION}\``, "any new value rotates the keys immediately"]],
+      },
+    ],
+  },
 } as const satisfies ResourceDefinition;
 
 export const SLURM_CLUSTER_API_VERSION: string = apiVersionOf(SlurmCluster);

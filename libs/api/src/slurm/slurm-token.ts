@@ -99,6 +99,51 @@ export const SlurmToken = {
       description: "Time since creation.",
     },
   ],
+  page: {
+    introduction: [
+      "slurm-operator manages the Secret, of type `cluster-os.dev/slurm-token`, which is deleted with the SlurmToken. " +
+        "See [how to use it](../guides/slurm.md#the-rest-api).",
+      "Anyone who can create SlurmTokens can act as any SLURM user. Of the built-in Kubernetes roles, only " +
+        "cluster-admin has that permission.",
+    ],
+    sections: [
+      "## The Secret",
+      {
+        head: ["entry", "what"],
+        rows: [
+          ["`SLURM_JWT`", "the token, for header `X-SLURM-USER-TOKEN`"],
+          ["`SLURM_USER_NAME`", "the token's user, for header `X-SLURM-USER-NAME`"],
+          ["`SLURMRESTD_URL`", "the address of the REST API for pods"],
+        ],
+      },
+      "If a token must not be issued, an existing Secret is emptied.",
+      "## Condition Ready",
+      {
+        head: ["reason", "meaning"],
+        rows: [
+          ["`Issuing`", "a token is being created"],
+          [
+            "`KeyPending`",
+            "the Secret has a token, but slurmctld is not running or has not loaded its signing key yet, as for a few " +
+              "seconds after a rotation",
+          ],
+          ["`Issued`", "the Secret has a token, and slurmctld accepts it"],
+          ["`RestDisabled`", "`spec.rest.enabled` of the SlurmCluster is false"],
+          ["`UserUnknown`", "there is no enabled user of that name"],
+          ["`UserOfSystem`", "the user's UID is below 1000, which a SlurmCluster also rejects"],
+          [
+            "`NoSlurmCluster`, `NoKeys`",
+            "there is no readable SlurmCluster, or it has no keys; the Secret is unchanged",
+          ],
+          ["`SpecInvalid`", "the message names the field"],
+          [
+            "`SecretRefused`",
+            "the message has the API server's error, for example that a Secret of another type has the same name",
+          ],
+        ],
+      },
+    ],
+  },
 } as const satisfies ResourceDefinition;
 
 export const SLURM_TOKEN_API_VERSION: string = apiVersionOf(SlurmToken);

@@ -132,6 +132,23 @@ export const SharedFilesystem = {
       isWide: true,
     },
   ],
+  page: {
+    introduction: [
+      "There is one, `default`. workspace-operator creates it when the first node has the package `cluster-os-storage`.",
+    ],
+    sections: [
+      "## Conditions",
+      {
+        head: ["type", "True means"],
+        rows: [
+          ["Ready", "the file system is available"],
+          ["Redundant", "every file has all its copies, and at least two"],
+          ["NearFull", "little space is left: delete files or add a node"],
+        ],
+      },
+      "workspace-operator writes the status.",
+    ],
+  },
 } as const satisfies ResourceDefinition;
 
 export const SHARED_FILESYSTEM_API_VERSION: string = apiVersionOf(SharedFilesystem);

@@ -127,6 +127,17 @@ export const ClusterUser = {
       description: "Time since creation.",
     },
   ],
+  page: {
+    introduction: ["See the [guide](../guides/users.md)."],
+    sections: [
+      "## Conditions",
+      {
+        head: ["type", "True means"],
+        rows: [["Ready", "the account is usable on every node that is up"]],
+      },
+      "workspace-operator writes the status.",
+    ],
+  },
 } as const satisfies ResourceDefinition;
 
 export const CLUSTER_USER_API_VERSION: string = apiVersionOf(ClusterUser);

@@ -1,0 +1,10 @@
+import type { ClusterConfigFile } from "../config-file.ts";
+
+/** The config file fields that seed the ClusterConfiguration, with their paths in its spec. */
+export const SEEDING_FIELDS = {
+  admission: "admission.mode",
+  maxServers: "servers.maximum",
+  failedServerGrace: "servers.failedServerGrace",
+  certificateLife: "certificateLife",
+  snapshotInterval: "snapshotInterval",
+} as const satisfies Partial<Record<keyof ClusterConfigFile, string>>;
