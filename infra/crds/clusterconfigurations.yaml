@@ -348,7 +348,7 @@ spec:
                           message: must be an http or https URL without a user name, password or query
                     maxDownloadSize:
                       default: 10Gi
-                      description: An environment whose packages are larger in total is refused before the download. Its image may be twice this size.
+                      description: An environment whose packages are larger in total is rejected before the download. Its image may be twice this size.
                       type: string
                       minLength: 1
                       maxLength: 8

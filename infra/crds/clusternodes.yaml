@@ -932,17 +932,17 @@ spec:
                         replicas:
                           type: integer
                           minimum: 0
-                          description: Number of copies that Ceph is configured to keep.
+                          description: Number of replicas that Ceph is configured to store.
                           format: int64
                         redundant:
                           type: boolean
-                          description: Whether all data has that many copies, and at least two.
+                          description: Whether all data has that many replicas, and at least two.
                         nearFull:
                           type: boolean
                           description: Whether an OSD is nearly full.
                         full:
                           type: boolean
-                          description: Whether writes are refused for lack of space.
+                          description: Whether writes are rejected for lack of space.
                         quorum:
                           type: array
                           items:

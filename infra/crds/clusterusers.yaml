@@ -104,7 +104,7 @@ spec:
                     - rule: self.matches(r"^[1-9][0-9]{0,5}(Mi|Gi|Ti)$")
                       message: a size is a whole number with Mi, Gi or Ti, for example 50Gi
                 disabled:
-                  description: Whether new logins are refused and kubeconfigs are revoked. The UID and the files stay.
+                  description: Whether new logins are denied and kubeconfigs are revoked. The UID and the files stay.
                   type: boolean
               x-kubernetes-validations:
                 - rule: has(self.uid) == has(oldSelf.uid) && (!has(self.uid) || self.uid == oldSelf.uid)

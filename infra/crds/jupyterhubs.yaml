@@ -33,7 +33,7 @@ spec:
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether the hub answers.
+          description: Whether the hub responds.
         - name: Pods
           type: string
           jsonPath: .status.conditions[?(@.type=="KubeSpawnerReady")].status

@@ -33,11 +33,11 @@ spec:
         - name: Replicas
           type: integer
           jsonPath: .status.replicas
-          description: Copies of each file.
+          description: Replicas of each file.
         - name: Redundant
           type: string
           jsonPath: .status.conditions[?(@.type=="Redundant")].status
-          description: Whether every file has all its copies, and at least two.
+          description: Whether every file has all its replicas, and at least two.
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
@@ -64,13 +64,13 @@ spec:
                   type: boolean
                 sharePercent:
                   default: 50
-                  description: Percentage of its disk that a node without a data partition sets aside when it starts to store data. A fifth of the disk stays free.
+                  description: Percentage of its disk that a node without a data partition reserves when it starts to store data. A fifth of the disk stays free.
                   type: integer
                   minimum: 5
                   maximum: 90
                   format: int64
                 maxSizePerNode:
-                  description: Upper limit of the space that such a node sets aside, for example 200Gi.
+                  description: Upper limit of the space that such a node reserves, for example 200Gi.
                   type: string
                   minLength: 1
                   maxLength: 8
@@ -121,7 +121,7 @@ spec:
                   description: Space used by files.
                   type: string
                 replicas:
-                  description: Number of copies that are kept of each file.
+                  description: Number of replicas of each file.
                   type: integer
                   minimum: 0
                   format: int64

@@ -47,7 +47,7 @@ export function configFilePage(): string {
       "- A single value, or values separated by commas, where a list is expected.",
       "- A field that is set twice to the same value.",
     ].join("\n"),
-    "`wifi.ssid` and `wifi.password` are used exactly as written, even if they look like numbers. Put them in single quotes. Without quotes, a value that is followed by ` #` is refused, because the rest of the line could be a comment or part of the value.",
+    "`wifi.ssid` and `wifi.password` are used exactly as written, even if they look like numbers. Put them in single quotes. Without quotes, a value that is followed by ` #` is rejected, because the rest of the line could be a comment or part of the value.",
   );
 }
 

@@ -84,7 +84,7 @@ export const ClusterConfigFile = z.strictObject({
     z.array(z.string().regex(TIME_SOURCE)).max(16),
     "External NTP servers, by name or address. They replace the servers offered by DHCP, and may step the clock by " +
       "any amount. Without either, new installations use a public pool, unless it would set a running cluster back " +
-      "by more than four minutes. `[]` turns off both DHCP's servers and the pool. While no NTP server answers, the " +
+      "by more than four minutes. `[]` turns off both DHCP's servers and the pool. While no NTP server responds, the " +
       "nodes synchronize their clocks with each other.",
     'a list of at most 16 names or addresses, for example ["ntp.example.org", "10.0.0.1"]',
   ),
@@ -149,7 +149,7 @@ export const ClusterConfigFile = z.strictObject({
   ),
   controlPlane: field(
     z.enum(["auto", "never"]),
-    "Whether this node can be chosen as a control-plane node. Use `never` for a machine that is slow or often " +
+    "Whether this node can be chosen as a control-plane node. Use `never` for a node that is slow or often " +
       "switched off. Default: auto.",
     "auto or never",
   ),

@@ -29,12 +29,12 @@ describe("structural schemas", () => {
     {
       name: "a schema with an id",
       schema: z.object({ a: z.object({}).meta({ id: "Thing" }) }),
-      found: /\$ref is refused|definitions is refused|id is refused/,
+      found: /(\$ref|definitions|id) is not allowed/,
     },
     {
       name: "look-ahead",
       schema: z.object({ a: z.string().regex(/^(?!x)/) }),
-      found: /^\$\.a: the pattern looks around/,
+      found: /^\$\.a: the pattern uses lookaround/,
     },
     { name: "anything", schema: z.object({ a: z.any() }), found: /^\$\.a: a type is required/ },
     {

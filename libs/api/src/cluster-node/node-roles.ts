@@ -3,7 +3,7 @@ export const NODE_ROLES = {
   server: "May run the Kubernetes control plane. Autopilot still chooses the servers.",
   worker: "Without `server` in the list: stays out of the control plane, like `controlPlane: never`.",
   "slurm-worker": "Runs SLURM jobs. Without it, running jobs finish and no new ones start.",
-  "slurm-controller": "May run slurmctld and keep a copy of its state.",
+  "slurm-controller": "May run slurmctld and store a replica of its state.",
   storage: "Holds data of the shared file system. Nodes without it still mount the file system.",
 } as const;
 export type NodeRoleName = keyof typeof NODE_ROLES;

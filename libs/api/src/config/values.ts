@@ -147,7 +147,7 @@ export class ValueReader {
 }
 
 /** Takes the place of a value for which the reader has already recorded a problem. */
-export const REJECTED = Symbol("refused");
+export const REJECTED = Symbol("rejected");
 
 function isBlank(node: unknown): boolean {
   return node === null || (isScalar(node) && node.value === null && node.source === "");

@@ -42,7 +42,7 @@ export const EnvironmentSettings = z.object({
     .describe("The channels that `defaults` stands for. If absent, it stands for conda-forge."),
   pipIndexUrl: WebAddress.optional().describe("The package index for `pip:` sections that name none."),
   maxDownloadSize: StorageSize.default("10Gi").describe(
-    "An environment whose packages are larger in total is refused before the download. Its image may be twice this size.",
+    "An environment whose packages are larger in total is rejected before the download. Its image may be twice this size.",
   ),
   keepUnusedFor: boundedDuration(
     { leastS: 1 },

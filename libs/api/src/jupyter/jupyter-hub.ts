@@ -74,7 +74,7 @@ export const JupyterHub = {
   columns: [
     { name: "URL", type: "string", jsonPath: ".status.url", description: "Address of the page." },
     { name: "Servers", type: "integer", jsonPath: ".status.servers", description: "Notebook servers." },
-    { name: "Ready", type: "string", jsonPath: condition("Ready"), description: "Whether the hub answers." },
+    { name: "Ready", type: "string", jsonPath: condition("Ready"), description: "Whether the hub responds." },
     {
       name: "Pods",
       type: "string",
@@ -123,7 +123,7 @@ export const JupyterHub = {
       {
         head: ["type", "True means"],
         rows: [
-          ["Ready", "the hub answers, the proxy runs and a node serves the page"],
+          ["Ready", "the hub responds, the proxy runs and a node serves the page"],
           ["Released", "Helm has deployed the current spec"],
           ["Drifted", "objects of the release were changed by hand"],
           ["KubeSpawnerReady", "a trial server started in a pod after the last release"],

@@ -21,7 +21,9 @@ const BOOLEAN_LOGIC = ["allOf", "anyOf", "oneOf", "not"];
  * generate, so that an invalid schema fails a unit test instead of a deployment.
  */
 export function structuralViolations(schema: JsonSchema, path: string = "$"): string[] {
-  const unsupported = UNSUPPORTED.filter((key) => key in schema).map((key) => `${path}: ${key} is refused`);
+  const unsupported = UNSUPPORTED.filter((key) => key in schema).map(
+    (key) => `${path}: ${key} is not allowed`,
+  );
   return [
     ...unsupported,
     ...typeViolations(schema, path),
@@ -50,13 +52,13 @@ function keywordViolations(schema: JsonSchema, path: string): string[] {
     found.push(`${path}: properties and additionalProperties exclude each other`);
   }
   if (schema["additionalProperties"] === false)
-    found.push(`${path}: additionalProperties: false is refused; unknown fields are pruned`);
+    found.push(`${path}: additionalProperties: false is not allowed; unknown fields are pruned`);
   if (typeof schema["exclusiveMinimum"] === "number")
     found.push(`${path}: exclusiveMinimum must be true or false (OpenAPI 3.0)`);
   if (typeof schema["exclusiveMaximum"] === "number")
     found.push(`${path}: exclusiveMaximum must be true or false (OpenAPI 3.0)`);
   if (typeof schema["pattern"] === "string" && /\(\?[=!<]/.test(schema["pattern"])) {
-    found.push(`${path}: the pattern looks around, which Go's regular expressions cannot`);
+    found.push(`${path}: the pattern uses lookaround, which Go does not support`);
   }
   return found;
 }

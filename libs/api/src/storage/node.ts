@@ -78,10 +78,10 @@ export const StorageClusterReport = z.object({
   messages: z.array(z.string()).describe("Ceph's health messages."),
   capacityBytes: Bytes.describe("Space for files, after replication."),
   usedBytes: Bytes.describe("Space used by files, counting each file once."),
-  replicas: z.int().min(0).describe("Number of copies that Ceph is configured to keep."),
-  redundant: z.boolean().describe("Whether all data has that many copies, and at least two."),
+  replicas: z.int().min(0).describe("Number of replicas that Ceph is configured to store."),
+  redundant: z.boolean().describe("Whether all data has that many replicas, and at least two."),
   nearFull: z.boolean().describe("Whether an OSD is nearly full."),
-  full: z.boolean().describe("Whether writes are refused for lack of space."),
+  full: z.boolean().describe("Whether writes are rejected for lack of space."),
   quorum: z.array(z.string()).describe("Monitors in the quorum."),
   osds: z.array(StorageOsdReport).describe("All OSDs that Ceph knows."),
   removed: z

@@ -27,10 +27,10 @@ export const SharedFilesystemSpec = z
       .max(90)
       .default(50)
       .describe(
-        "Percentage of its disk that a node without a data partition sets aside when it starts to store data. A fifth of the disk stays free.",
+        "Percentage of its disk that a node without a data partition reserves when it starts to store data. A fifth of the disk stays free.",
       ),
     maxSizePerNode: NodeSize.optional().describe(
-      "Upper limit of the space that such a node sets aside, for example 200Gi.",
+      "Upper limit of the space that such a node reserves, for example 200Gi.",
     ),
     nodeSelector: NodeLabelSelector.optional().describe(
       "Only nodes whose ClusterNode has these labels store data. Every node mounts the file system.",
@@ -67,7 +67,7 @@ export const SharedFilesystemStatus = z
     fsid: z.string().optional().describe("ID of the Ceph cluster."),
     capacity: z.string().optional().describe("Space for files, after replication."),
     used: z.string().optional().describe("Space used by files."),
-    replicas: z.int().min(0).optional().describe("Number of copies that are kept of each file."),
+    replicas: z.int().min(0).optional().describe("Number of replicas of each file."),
     hasUserFiles: z.boolean().optional().describe("Whether users have stored any files."),
     observedAt: z.iso.datetime().optional().meta({
       description: "When Ceph last reported its state.",
@@ -105,12 +105,17 @@ export const SharedFilesystem = {
   columns: [
     { name: "Capacity", type: "string", jsonPath: ".status.capacity", description: "Space for files." },
     { name: "Used", type: "string", jsonPath: ".status.used", description: "Space used by files." },
-    { name: "Replicas", type: "integer", jsonPath: ".status.replicas", description: "Copies of each file." },
+    {
+      name: "Replicas",
+      type: "integer",
+      jsonPath: ".status.replicas",
+      description: "Replicas of each file.",
+    },
     {
       name: "Redundant",
       type: "string",
       jsonPath: '.status.conditions[?(@.type=="Redundant")].status',
-      description: "Whether every file has all its copies, and at least two.",
+      description: "Whether every file has all its replicas, and at least two.",
     },
     {
       name: "Ready",
@@ -142,7 +147,7 @@ export const SharedFilesystem = {
         head: ["type", "True means"],
         rows: [
           ["Ready", "the file system is available"],
-          ["Redundant", "every file has all its copies, and at least two"],
+          ["Redundant", "every file has all its replicas, and at least two"],
           ["NearFull", "little space is left: delete files or add a node"],
         ],
       },

@@ -34,7 +34,7 @@ export const ClusterUserSpecSchema = withRules(
     disabled: z
       .boolean()
       .optional()
-      .describe("Whether new logins are refused and kubeconfigs are revoked. The UID and the files stay."),
+      .describe("Whether new logins are denied and kubeconfigs are revoked. The UID and the files stay."),
   }),
   [
     {
