@@ -10,7 +10,7 @@ const YAML_HEADER = "# Generated from libs/api by tools/generate/main.ts; a chan
 
 const PLAIN = { lineWidth: 0, aliasDuplicateObjects: false } as const;
 
-/** Returns the content of every file that is generated from the schemas in libs/api, by its path in the repository. */
+/** Returns the content of every file that is generated from the zod schemas, by its path in the repository. */
 export function generatedFiles(resources = RESOURCE_DEFINITIONS): ReadonlyMap<string, string> {
   return new Map([
     ...resources.flatMap((resource): [string, string][] => [

@@ -1,4 +1,4 @@
-/** Writes the files that are generated from the schemas in libs/api. tools/test/generated.test.ts fails if they are stale. */
+/** Writes the files that are generated from the zod schemas. tools/test/generated.test.ts fails if they are stale. */
 import { join, resolve } from "node:path";
 import { writeFileIfChanged } from "@cluster-os/std/drivers";
 import { generatedFiles } from "./generated.ts";

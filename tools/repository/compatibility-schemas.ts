@@ -61,7 +61,7 @@ function zodFields(prefix: string, schema: ZodSchema | undefined): readonly stri
 }
 
 export async function configFields(checkout: Checkout): Promise<readonly string[]> {
-  return zodFields("cluster-os.yaml", await checkout.load("libs/api", "ClusterConfigFile"));
+  return zodFields("cluster-os.yaml", await checkout.load("libs/{api,config}", "ClusterConfigFile"));
 }
 
 export function resourceFields(checkout: Checkout): readonly string[] {

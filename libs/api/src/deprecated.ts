@@ -1,4 +1,4 @@
-/** Released names of exports that were renamed. Only index.ts imports this file. */
+/** Released names of exports that were renamed or moved. Only index.ts imports this file. */
 export {
   /** @deprecated Use `AgentCertificateResponse`. */
   AgentCertificateResponse as AgentCertificateAnswer,
@@ -45,3 +45,55 @@ export {
   /** @deprecated Use `StorageDecision`. */
   type StorageDecision as StorageVerdict,
 } from "./storage/safety-checks.ts";
+export {
+  /** @deprecated Import it from `@cluster-os/config`. */
+  checkConfigFile,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  ClusterConfigFile,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  CONFIG_FILE_PATH,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  ConfigCheckReport,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  configFieldNames,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  ConfigFileError,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  type ConfigInstall,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  type ConfigProblem,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  type ConfigStaticAddress,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  type ConfigUser,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  type ConfigWifi,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  decodeConfigFile,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  describeSyntaxError,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  durationMs,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  fieldMeta,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  FirewallMode,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  foreignContent,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  foreignKeyProblem,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  MAX_CONFIG_FILE_BYTES,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  nearest,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  parseConfigFile,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  plainSpaces,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  plainText,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  userKeyProblem,
+  /** @deprecated Import it from `@cluster-os/config`. */
+  withJoinKey,
+} from "@cluster-os/config";

@@ -1,8 +1,5 @@
+import { FirewallMode } from "@cluster-os/config";
 import { z } from "zod";
-
-/** The `firewall` field of the config file. */
-export const FirewallMode = z.enum(["on", "off", "observe"]);
-export type FirewallMode = z.infer<typeof FirewallMode>;
 
 const FirewallRule = z.object({
   chain: z

@@ -1,22 +1,11 @@
 /**
- * The data formats that components exchange: the config file, the custom resources, the local API, the CLI's JSON output, and
- * the Kubernetes objects of nodes. The types, the CRDs and the reference pages are generated from their zod schemas.
+ * The data formats that components exchange: the custom resources, the local API, the CLI's JSON output, and the Kubernetes
+ * objects of nodes. The types, the CRDs and the reference pages are generated from their zod schemas.
  */
 export * from "./cli-output.ts";
 export * from "./cluster-configuration/index.ts";
 export * from "./cluster-node/index.ts";
 export * from "./ring-keys.ts";
-export * from "./config-file.ts";
-export * from "./config/check.ts";
-export { withJoinKey } from "./config/edit.ts";
-export { decodeConfigFile, MAX_CONFIG_FILE_BYTES } from "./config/encoding.ts";
-export * from "./config/error.ts";
-export type { ConfigInstall } from "./config/install.ts";
-export { parseConfigFile } from "./config/parse.ts";
-export type { ConfigStaticAddress } from "./config/static-addresses.ts";
-export type { ConfigWifi } from "./config/wifi.ts";
-export { describeSyntaxError, foreignContent } from "./config/syntax.ts";
-export { plainSpaces, plainText } from "./config/typography.ts";
 export * from "./features/feature.ts";
 export * from "./features/features.ts";
 export * from "./firewall.ts";
@@ -25,7 +14,6 @@ export * from "./local-operations.ts";
 export * from "./support.ts";
 export * from "./local-api.ts";
 export * from "./node-status.ts";
-export { nearest } from "./nearest.ts";
 export * from "./objects/agent-access.ts";
 export * from "./objects/agent-policy.ts";
 export * from "./objects/audit.ts";
@@ -46,6 +34,6 @@ export * from "./resources/resource-definition.ts";
 export * from "./resources/structural.ts";
 export * from "./addons/load-balancer.ts";
 export * from "./addons/names.ts";
-export { MAX_OPEN_PORTS } from "./open-port.ts";
+export { MAX_OPEN_PORTS } from "@cluster-os/config";
 export * from "./monitoring.ts";
 export * from "./deprecated.ts";

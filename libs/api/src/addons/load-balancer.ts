@@ -1,7 +1,7 @@
+import { isOpenPort } from "@cluster-os/config";
 import { z } from "zod";
 import { admissionPolicy } from "../objects/admission-policy.ts";
 import type { PlainObject } from "../objects/kubernetes-object.ts";
-import { isOpenPort } from "../open-port.ts";
 import { findCondition, type Condition } from "../resources/condition.ts";
 import { MPI_PORTS } from "../slurm/schema/node-checks.ts";
 import { API_LAN_PORT } from "../users/api-access.ts";

@@ -1,7 +1,7 @@
+import { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT } from "@cluster-os/config";
 import { z } from "zod";
 import { EnvironmentSettings, ProxySettings } from "../environments/settings.ts";
 import { ImportedImages, RegistrySettings } from "../images/index.ts";
-import { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT } from "../open-port.ts";
 import { ApiAccess } from "../users/api-access.ts";
 import { Condition } from "../resources/condition.ts";
 import { boundedDuration } from "../resources/duration.ts";

@@ -1,4 +1,4 @@
-import type { ClusterConfigFile } from "../config-file.ts";
+import type { ClusterConfigFile } from "@cluster-os/config";
 import {
   CLUSTER_CONFIGURATION_API_VERSION,
   CLUSTER_CONFIGURATION_NAME,

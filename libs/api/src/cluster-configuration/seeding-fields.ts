@@ -1,4 +1,4 @@
-import type { ClusterConfigFile } from "../config-file.ts";
+import type { ClusterConfigFile } from "@cluster-os/config";
 
 /** The config file fields that seed the ClusterConfiguration, with their paths in its spec. */
 export const SEEDING_FIELDS = {

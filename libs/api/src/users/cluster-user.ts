@@ -1,3 +1,4 @@
+import { RESERVED_NAMES, RESERVED_PREFIXES } from "@cluster-os/config";
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import { Condition } from "../resources/condition.ts";
@@ -6,7 +7,7 @@ import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
 import { withRules } from "../resources/rules.ts";
 import { StorageSize } from "../storage/size.ts";
-import { FullName, nameRules, RESERVED_NAMES, RESERVED_PREFIXES, SshKeys, Uid, UserName } from "./fields.ts";
+import { FullName, nameRules, SshKeys, Uid, UserName } from "./fields.ts";
 
 /** Label of a ClusterUser that Cluster-OS created. Its value is one of {@link USER_SOURCES}. */
 export const USER_SOURCE_LABEL = "cluster-os.dev/source";

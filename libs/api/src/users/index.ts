@@ -1,10 +1,9 @@
+export { normalizeSshKeys, PasswordHash, userPasswordProblem } from "@cluster-os/config";
 export * from "./api-access.ts";
 export * from "./cluster-user.ts";
 export * from "./feature.ts";
-export { AccountName, FIRST_UID, LAST_UID, normalizeSshKeys, UserName } from "./fields.ts";
+export { AccountName, FIRST_UID, LAST_UID, UserName } from "./fields.ts";
 export * from "./kubeconfig.ts";
 export * from "./node-status.ts";
 export { NO_GROUPS_GID, userPodDefaults } from "./pod-defaults.ts";
 export * from "./secrets.ts";
-export { foreignKeyProblem } from "../config/ssh-keys.ts";
-export { userKeyProblem, type ConfigUser } from "../config/users.ts";

@@ -1,4 +1,5 @@
 /** The Secrets about users, all in the namespace cluster-os. */
+import { PasswordHash } from "@cluster-os/config";
 import { z } from "zod";
 import { AccountName, FullName, SshKeys, Uid, UserName } from "./fields.ts";
 
@@ -15,17 +16,6 @@ export const USER_SEED_KEY = "users.json";
 
 /** The bcrypt cost of new hashes. */
 export const PASSWORD_COST = 10;
-
-export const PasswordHash = z.string().regex(/^\$2[aby]\$[0-3][0-9]\$[./A-Za-z0-9]{53}$/);
-
-/** Explains why a password cannot be used, as the end of a sentence about it. */
-export function userPasswordProblem(password: string): string | undefined {
-  if (/[\p{Cc}\p{Cs}\uFFFD]/u.test(password))
-    return "contains a line break, a control character or a damaged character; use one line of UTF-8 text";
-  if (password.length < 8) return "is too short; use at least 8 characters";
-  if (Buffer.byteLength(password) > 72) return "is too long; use at most 72 bytes";
-  return undefined;
-}
 
 const ListedAccount = z.object({
   name: AccountName,

@@ -1,5 +1,6 @@
+import { SYSTEM_NAMES } from "@cluster-os/config";
 import { z } from "zod";
-import { FullName, loginName, SshKeys, SYSTEM_NAMES, Uid } from "../../users/fields.ts";
+import { FullName, loginName, SshKeys, Uid } from "../../users/fields.ts";
 import { withRules } from "../../resources/rules.ts";
 
 /** Accepts the names in `PACKAGE_NAMES`, because stored specs may have them. */

@@ -1,8 +1,22 @@
 import { z } from "zod";
-import { FullName, MAX_SSH_KEY_LENGTH, MAX_SSH_KEYS, normalizeSshKeys, UserName } from "../users/fields.ts";
-import { PasswordHash, userPasswordProblem } from "../users/secrets.ts";
+import {
+  FULL_NAME,
+  LOGIN_NAME,
+  LOGIN_NAME_RULE,
+  MAX_FULL_NAME_LENGTH,
+  MAX_SSH_KEY_LENGTH,
+  MAX_SSH_KEYS,
+  normalizeSshKeys,
+  PasswordHash,
+  RESERVED_NAME_RULE,
+  RESERVED_NAMES,
+  RESERVED_PREFIXES,
+  userPasswordProblem,
+} from "./accounts.ts";
 import { checkedString, field } from "./field.ts";
 import { sshKeyProblem } from "./ssh-keys.ts";
+
+const FullName = z.string().min(1).max(MAX_FULL_NAME_LENGTH).regex(FULL_NAME);
 
 /** One entry of the `users` field of the config file. */
 export const ConfigUser = z.strictObject({
@@ -63,6 +77,8 @@ export function userKeyProblem(key: string): string | undefined {
 }
 
 function nameProblem(name: string): string | undefined {
-  const [issue] = UserName.safeParse(name).error?.issues.filter(({ code }) => code === "custom") ?? [];
-  return issue && `cannot be used: ${issue.message}`;
+  if (!LOGIN_NAME.test(name)) return `cannot be used: ${LOGIN_NAME_RULE}`;
+  const isReserved =
+    RESERVED_NAMES.includes(name) || RESERVED_PREFIXES.some((prefix) => name.startsWith(prefix));
+  return isReserved ? `cannot be used: ${RESERVED_NAME_RULE}` : undefined;
 }

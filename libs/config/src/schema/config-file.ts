@@ -1,18 +1,17 @@
 import { z } from "zod";
-import { ConfigAddressPlan } from "./config-address-plan.ts";
-import { field, metaOf, subfieldsOf, type FieldMeta } from "./config/field.ts";
-import { ConfigInstall } from "./config/install.ts";
-import { ConfigSshKeys } from "./config/ssh-keys.ts";
-import { ConfigStaticAddresses } from "./config/static-addresses.ts";
-import { ConfigUsers } from "./config/users.ts";
-import { ConfigWifi } from "./config/wifi.ts";
-import { FirewallMode } from "./firewall.ts";
+import { ConfigAddressPlan } from "./address-plan.ts";
+import { field, metaOf, subfieldsOf, type FieldMeta } from "./field.ts";
+import { ConfigInstall } from "./install.ts";
+import { ConfigSshKeys } from "./ssh-keys.ts";
+import { ConfigStaticAddresses } from "./static-addresses.ts";
+import { ConfigUsers } from "./users.ts";
+import { ConfigWifi } from "./wifi.ts";
 import { isOpenPort, MAX_OPEN_PORTS } from "./open-port.ts";
 
 /** The path of the config file on a node. */
 export const CONFIG_FILE_PATH = "/etc/cluster-os/cluster-os.yaml";
 
-/** Appended to the description of each field in `SEEDING_FIELDS`. */
+/** Appended to the description of each field in `SEEDING_FIELDS` of libs/api. */
 const SEEDS = "Seeds the ClusterConfiguration and is ignored once that resource exists.";
 
 /** Appended to the description of each field that the package cluster-os-image applies. */
@@ -24,6 +23,10 @@ const TIME_SOURCE = /^[0-9A-Za-z]([0-9A-Za-z.:-]{0,252}[0-9A-Za-z])?$/;
 /** A positive number of seconds, minutes or hours. */
 const DURATION = /^[1-9][0-9]{0,4}(s|m|h)$/;
 const SEED = /^(\[[0-9A-Fa-f:.]+(%[\w.-]+)?\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):([1-9]\d{0,4})$/;
+
+/** The `firewall` field of the config file. */
+export const FirewallMode = z.enum(["on", "off", "observe"]);
+export type FirewallMode = z.infer<typeof FirewallMode>;
 
 /** A node's config file. Every field is optional. */
 export const ClusterConfigFile = z.strictObject({

@@ -1,4 +1,4 @@
-import { ClusterConfigFile, ConfigFileError, parseConfigFile } from "@cluster-os/api";
+import { ClusterConfigFile, ConfigFileError, parseConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
 import fc from "fast-check";
 

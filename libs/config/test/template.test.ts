@@ -1,4 +1,4 @@
-import { ConfigFileError, withJoinKey } from "@cluster-os/api";
+import { ConfigFileError, withJoinKey } from "@cluster-os/config";
 import { expect } from "chai";
 import { ED25519, ENCODINGS, FILLED, JOIN_KEY, read, TEMPLATE } from "./support.ts";
 

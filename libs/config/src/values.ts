@@ -13,12 +13,12 @@ import {
   type Scalar,
 } from "yaml";
 import { z } from "zod";
-import { ClusterConfigFile } from "../config-file.ts";
+import { ClusterConfigFile } from "./schema/config-file.ts";
 import type { ConfigProblem } from "./error.ts";
-import { subfieldNamed, subfieldsOf, unwrap } from "./field.ts";
+import { subfieldNamed, subfieldsOf, unwrap } from "./schema/field.ts";
 import { describeUnknown, fieldName, type Path } from "./messages.ts";
 import { convert, isNumeric, textOf, verbatimProblem, verbatimText } from "./scalars.ts";
-import { splitSshKeys } from "./ssh-keys.ts";
+import { splitSshKeys } from "./schema/ssh-keys.ts";
 import { plainText, VERBATIM_FIELDS } from "./typography.ts";
 
 /** Longer than any list that the schema allows, so the rest of a list cannot change the result. */

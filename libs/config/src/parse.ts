@@ -1,5 +1,5 @@
 import { isMap, isScalar, LineCounter, parseDocument, type Document } from "yaml";
-import { ClusterConfigFile, CONFIG_FILE_PATH } from "../config-file.ts";
+import { ClusterConfigFile, CONFIG_FILE_PATH } from "./schema/config-file.ts";
 import { MAX_CONFIG_FILE_BYTES, withoutPadding } from "./encoding.ts";
 import { ConfigFileError, type ConfigProblem } from "./error.ts";
 import { describeIssue, valueAt, type Path } from "./messages.ts";

@@ -1,4 +1,4 @@
-import { MAX_CONFIG_FILE_BYTES } from "@cluster-os/api";
+import { MAX_CONFIG_FILE_BYTES } from "@cluster-os/config";
 import { expect } from "chai";
 import { ED25519, ENCODINGS, FILLED, FILLED_VALUES, problemsOf, read, RSA } from "./support.ts";
 

@@ -2,8 +2,8 @@
  * Rewrites a hand-edited file as well-formed YAML. A line's name tells where it belongs even if its indentation is
  * wrong; only `sshKeys` exists on two levels. Line numbers and the text inside values do not change.
  */
-import { ClusterConfigFile } from "../config-file.ts";
-import { subfieldNamed, subfieldsOf } from "./field.ts";
+import { ClusterConfigFile } from "./schema/config-file.ts";
+import { subfieldNamed, subfieldsOf } from "./schema/field.ts";
 import {
   closingQuotes,
   DASH,

@@ -1,4 +1,4 @@
-import { nearest } from "@cluster-os/api";
+import { nearest } from "@cluster-os/config";
 import { expect } from "chai";
 import fc from "fast-check";
 import { editDistance } from "../src/nearest.ts";

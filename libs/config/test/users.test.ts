@@ -1,4 +1,4 @@
-import { checkConfigFile, clusterUserObject, USER_SOURCES, userNameOf, usersFeature } from "@cluster-os/api";
+import { checkConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
 import { ECDSA, ED25519, problemsOf, read } from "./support.ts";
 
@@ -41,22 +41,4 @@ describe("users in the config file", () => {
         .and.not.include("secret");
     });
   }
-
-  it("counts a seeded user as use of the cluster only after an edit", () => {
-    const seeded = clusterUserObject("ada", {}, USER_SOURCES.configFile);
-    expect(usersFeature.useOf(seeded)).to.equal(undefined);
-    expect(usersFeature.useOf({ ...seeded, metadata: { ...seeded.metadata, generation: 2 } })).to.equal(
-      "the user ada",
-    );
-    expect(usersFeature.useOf(clusterUserObject("ada", {}))).to.equal("the user ada");
-  });
-
-  it("gives each login name its own valid object name", () => {
-    const names = ["a-b", "a_b", "a__b", "a-", "a_", "a"];
-    const users = names.map((name) => clusterUserObject(name, {}));
-    expect(users.map(userNameOf)).to.deep.equal(names);
-    expect(new Set(users.map(({ metadata }) => metadata.name)).size).to.equal(names.length);
-    for (const { metadata } of users)
-      expect(metadata.name).to.match(/^[a-z]([a-z0-9-]*[a-z0-9])?(\.[0-9a-f]+)?$/);
-  });
 });

@@ -1,4 +1,4 @@
-import { CONFIG_FILE_PATH, type ClusterConfigFile } from "../config-file.ts";
+import { CONFIG_FILE_PATH, type ClusterConfigFile } from "./schema/config-file.ts";
 import { decodeConfigFile, encodeLike } from "./encoding.ts";
 import { ConfigFileError } from "./error.ts";
 import { parseConfigFile } from "./parse.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { ClusterConfigFile } from "../config-file.ts";
+import type { ClusterConfigFile } from "./schema/config-file.ts";
 import { decodeConfigFile } from "./encoding.ts";
 import { ConfigFileError } from "./error.ts";
 import { parseConfigFile } from "./parse.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { overlaps, parseCidr } from "./config/ipv4.ts";
+import { overlaps, parseCidr } from "./ipv4.ts";
 
 /**
  * The allowed prefix lengths. The longest ones leave room for 4,094 nodes. The shortest ones are the limits of

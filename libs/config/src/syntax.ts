@@ -1,7 +1,7 @@
 /** The messages for a file that is not YAML. The library's own messages may quote a secret, so they are not passed on. */
 import { visit, type Document, type LineCounter, type YAMLError } from "yaml";
 import type { ConfigProblem } from "./error.ts";
-import { foreignKeyProblem } from "./ssh-keys.ts";
+import { foreignKeyProblem } from "./schema/ssh-keys.ts";
 
 const NOT_A_FIELD =
   "this line is not a field; write it as `name: value`, or put a # before it to make it a comment";

@@ -1,8 +1,8 @@
 /** The messages for invalid fields. They never quote a value, because it could be a secret in the wrong place. */
 import type { z } from "zod";
-import { ClusterConfigFile } from "../config-file.ts";
-import { nearest } from "../nearest.ts";
-import { metaOf, subfieldNamed, subfieldsOf } from "./field.ts";
+import { ClusterConfigFile } from "./schema/config-file.ts";
+import { nearest } from "./nearest.ts";
+import { metaOf, subfieldNamed, subfieldsOf } from "./schema/field.ts";
 
 /** The field names and list indexes that lead to a value. */
 export type Path = readonly PropertyKey[];

@@ -1,7 +1,7 @@
 /** Converts a YAML scalar to the type that its field needs, where the writer's intent is clear. */
 import type { Scalar } from "yaml";
 import { z } from "zod";
-import { normalizeMac } from "./static-addresses.ts";
+import { normalizeMac } from "./schema/static-addresses.ts";
 import { closingQuotes, plainSpaces, plainText, unquote } from "./typography.ts";
 
 const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
