@@ -1,6 +1,6 @@
 /** Validates the config file for a stick, and prints the file mode for images that contain it: `check-config.ts FILE`. */
 import { readFile } from "node:fs/promises";
-import { ConfigFileError, decodeConfigFile, parseConfigFile } from "@cluster-os/api";
+import { ConfigFileError, decodeConfigFile, parseConfigFile } from "@cluster-os/config";
 
 const [path = ""] = process.argv.slice(2);
 try {

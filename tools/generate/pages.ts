@@ -1,9 +1,5 @@
 import {
   ClusterStatus,
-  CONFIG_FILE_PATH,
-  ConfigCheckReport,
-  configFieldNames,
-  fieldMeta,
   kubernetesSchema,
   LOCAL_API,
   LOCAL_API_GROUP,
@@ -11,10 +7,16 @@ import {
   LOCAL_API_SOCKET,
   LocalApiProblem,
   DoctorReportEntry,
-  MAX_CONFIG_FILE_BYTES,
   MemberListEntry,
   RingKeyReport,
 } from "@cluster-os/api";
+import {
+  CONFIG_FILE_PATH,
+  ConfigCheckReport,
+  configFieldNames,
+  fieldMeta,
+  MAX_CONFIG_FILE_BYTES,
+} from "@cluster-os/config";
 import { fieldsOf, fieldTable, table } from "./fields.ts";
 
 const GENERATED = "<!-- Generated from libs/api by tools/generate/main.ts; a change here is lost. -->";

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { files, read } from "./workspace.ts";
 
-const ALIAS = /@deprecated .*\n\s*(?:type )?\w+ as (\w+),/g;
+const ALIAS = /@deprecated .*\n\s*(?:type )?(?:\w+ as )?(\w+),/g;
 const IMPORT = /import (?:type )?\{([^}]*)\} from "(@cluster-os\/[\w-]+)[\w/-]*"/g;
 
 const sources = files.filter((file) => file.endsWith(".ts"));
@@ -18,7 +18,10 @@ function packageOf(file: string): string {
 
 describe("deprecated aliases", () => {
   it("are found in the packages", () => {
-    expect(aliases).to.include("@cluster-os/slurm WishedDrain");
+    expect([...aliases]).to.include.members([
+      "@cluster-os/slurm WishedDrain",
+      "@cluster-os/api parseConfigFile",
+    ]);
   });
 
   it("are not imported by the repository's own code", () => {

@@ -1,4 +1,4 @@
-import type { ClusterConfigFile } from "@cluster-os/api";
+import type { ClusterConfigFile } from "@cluster-os/config";
 import type { FirewallDriver } from "@cluster-os/firewall/drivers";
 import type { NodeKeys } from "@cluster-os/identity/drivers";
 import type { Distribution } from "@cluster-os/kubernetes";

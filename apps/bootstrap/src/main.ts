@@ -2,14 +2,13 @@
  * cluster-os-bootstrap: makes this host a node of its cluster. This file chooses the drivers for the real host, and
  * `modules.ts` lists the modules that use them.
  */
+import { durationSeconds, settingsOfFile } from "@cluster-os/api";
 import {
   ConfigFileError,
   decodeConfigFile,
-  durationSeconds,
   parseConfigFile,
-  settingsOfFile,
   type ClusterConfigFile,
-} from "@cluster-os/api";
+} from "@cluster-os/config";
 import { cachedSshFacts, Nftables } from "@cluster-os/firewall/drivers";
 import { systemUnits } from "@cluster-os/host";
 import { agreementKeyFromPrivate, nodeName } from "@cluster-os/identity";

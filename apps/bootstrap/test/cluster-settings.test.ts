@@ -1,7 +1,8 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CLUSTER_CONFIGURATION_DEFAULTS, settingsOfFile, type ClusterConfigFile } from "@cluster-os/api";
+import { CLUSTER_CONFIGURATION_DEFAULTS, settingsOfFile } from "@cluster-os/api";
+import type { ClusterConfigFile } from "@cluster-os/config";
 import { DEFAULT_AUTOPILOT_POLICY, type AutopilotPlan } from "@cluster-os/election";
 import { generateIdentity } from "@cluster-os/identity";
 import { KubeClient } from "@cluster-os/kube";

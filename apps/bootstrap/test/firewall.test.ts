@@ -1,6 +1,6 @@
 import { differences, planFirewall, type Ruleset } from "@cluster-os/firewall";
 import { silentLogger } from "@cluster-os/std";
-import type { ClusterConfigFile } from "@cluster-os/api";
+import type { ClusterConfigFile } from "@cluster-os/config";
 import { chooseAddressPlan } from "@cluster-os/mesh";
 import { expect } from "chai";
 import { FirewallController } from "../src/firewall/firewall-controller.ts";

@@ -1,4 +1,4 @@
-import { nearest } from "@cluster-os/api";
+import { nearest } from "@cluster-os/config";
 import { parseWords } from "./arguments.ts";
 import { UsageError, type Command, type CommandGroup, type Context } from "./command.ts";
 import { approve } from "./commands/approve.ts";

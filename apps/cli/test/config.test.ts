@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ConfigCheckReport } from "@cluster-os/api";
+import { ConfigCheckReport } from "@cluster-os/config";
 import { expect } from "chai";
 import { expectGolden, type } from "./support.ts";
 

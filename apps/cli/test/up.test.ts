@@ -1,4 +1,4 @@
-import { parseConfigFile } from "@cluster-os/api";
+import { parseConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
 import { remember, describeChanges } from "../src/lab/formation.ts";
 import { openProgress } from "../src/output/progress.ts";

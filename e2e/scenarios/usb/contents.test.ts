@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { parseConfigFile } from "@cluster-os/api";
+import { parseConfigFile } from "@cluster-os/config";
 import { built, partitionOf, Site } from "@cluster-os/lab-pc";
 import { expect } from "chai";
 import { MINUTE_MS } from "../../support/scenario.ts";

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { CONFIG_FILE_PATH } from "@cluster-os/api";
+import { CONFIG_FILE_PATH } from "@cluster-os/config";
 import { renderMetaData, renderUserData } from "@cluster-os/lab";
 import type { Site } from "@cluster-os/lab-pc";
 

@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { decodeConfigFile, parseConfigFile, STORAGE_DESIRED_PATH, StorageNodeSpec } from "@cluster-os/api";
+import { STORAGE_DESIRED_PATH, StorageNodeSpec } from "@cluster-os/api";
+import { decodeConfigFile, parseConfigFile } from "@cluster-os/config";
 import { decodeNodeState } from "@cluster-os/formation";
 import type { Machine } from "@cluster-os/lab";
 import { z } from "zod";

@@ -1,16 +1,14 @@
 import {
   CLUSTER_CONFIGURATION_DEFAULTS,
-  ClusterConfigFile,
   ClusterConfiguration,
   clusterConfigurationObject,
   ClusterConfigurationSpecSchema,
   crdOf,
-  fieldMeta,
-  parseConfigFile,
   SEEDING_FIELDS,
   settingsOfFile,
   structuralViolations,
 } from "@cluster-os/api";
+import { ClusterConfigFile, fieldMeta, parseConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
 import { INVALID_CONFIGURATIONS, OPEN_PORT_ENTRIES } from "./invalid-configurations.ts";
 

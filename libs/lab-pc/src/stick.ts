@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { rename, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
-import { parseConfigFile, type ClusterConfigFile } from "@cluster-os/api";
+import { parseConfigFile, type ClusterConfigFile } from "@cluster-os/config";
 import { built, type Site } from "./site.ts";
 
 const STICK_BYTES = 8 * 2 ** 30;

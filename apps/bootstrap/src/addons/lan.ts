@@ -5,10 +5,10 @@ import {
   HUB_PORTS,
   MAX_OPEN_PORTS,
   NODE_LAN_ANNOTATION,
-  type ClusterConfigFile,
   type NodeLan,
   type ServiceStatus,
 } from "@cluster-os/api";
+import type { ClusterConfigFile } from "@cluster-os/config";
 import { RESOURCES, type AnyObject, type KubeClient, type Node } from "@cluster-os/kube";
 import { anyOf, type Trigger } from "@cluster-os/reconcile";
 import { DEFAULT_GOSSIP_PORT, DEFAULT_WIREGUARD_PORT } from "../protocol/description.ts";

@@ -1,4 +1,5 @@
-import { MPI_PORTS, type ClusterConfigFile, type FirewallReport } from "@cluster-os/api";
+import { MPI_PORTS, type FirewallReport } from "@cluster-os/api";
+import type { ClusterConfigFile } from "@cluster-os/config";
 import {
   countOf,
   describeRule,

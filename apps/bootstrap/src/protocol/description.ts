@@ -1,4 +1,5 @@
-import { RETIRING_ROLES, type ClusterConfigFile, type KubernetesState, type Retiring } from "@cluster-os/api";
+import { RETIRING_ROLES, type KubernetesState, type Retiring } from "@cluster-os/api";
+import type { ClusterConfigFile } from "@cluster-os/config";
 import { serverLimits, type FlushHistory } from "@cluster-os/election";
 import type { HostCapabilities, UnderlayLink } from "../host/inventory.ts";
 import type { DescribedKeys } from "../mesh/keys.ts";

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import { serverUser, SERVERS_GROUP, type ClusterNodeObject, type ConfigUser } from "@cluster-os/api";
+import { serverUser, SERVERS_GROUP, type ClusterNodeObject } from "@cluster-os/api";
+import type { ConfigUser } from "@cluster-os/config";
 import { generationOf, type AuditEvent } from "@cluster-os/admission";
 import type { AutopilotPlan } from "@cluster-os/election";
 import { nodeName, type NodeId } from "@cluster-os/identity";

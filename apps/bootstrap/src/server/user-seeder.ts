@@ -7,9 +7,9 @@ import {
   PASSWORD_COST,
   USER_SEED_KEY,
   USER_SEED_SECRET,
-  type ConfigUser,
   type UserSeed,
 } from "@cluster-os/api";
+import type { ConfigUser } from "@cluster-os/config";
 import { RESOURCES, when, type KubeClient } from "@cluster-os/kube";
 import { describeError, type Logger } from "@cluster-os/std";
 

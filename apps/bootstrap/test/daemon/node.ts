@@ -5,7 +5,8 @@
 import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { parseConfigFile, settingsOfFile } from "@cluster-os/api";
+import { settingsOfFile } from "@cluster-os/api";
+import { parseConfigFile } from "@cluster-os/config";
 import { Nftables } from "@cluster-os/firewall/drivers";
 import { agreementKeyFromPrivate } from "@cluster-os/identity";
 import { loadOrCreateKeys } from "@cluster-os/identity/drivers";

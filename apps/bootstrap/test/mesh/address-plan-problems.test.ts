@@ -1,4 +1,4 @@
-import { ClusterConfigFile } from "@cluster-os/api";
+import { ClusterConfigFile } from "@cluster-os/config";
 import { AddressPlan, chooseAddressPlan, type HostNetwork } from "@cluster-os/mesh";
 import { expect } from "chai";
 import { addressPlanProblems } from "../../src/mesh/address-plan-problems.ts";

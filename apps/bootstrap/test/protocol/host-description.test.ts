@@ -1,4 +1,4 @@
-import { parseConfigFile } from "@cluster-os/api";
+import { parseConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
 import { Timeouts } from "@cluster-os/std";
 import { describeHost } from "../../src/protocol/description.ts";

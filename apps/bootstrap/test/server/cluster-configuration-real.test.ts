@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SERVERS_GROUP, serverUser, settingsOfFile, type ClusterConfigFile } from "@cluster-os/api";
+import { SERVERS_GROUP, serverUser, settingsOfFile } from "@cluster-os/api";
+import type { ClusterConfigFile } from "@cluster-os/config";
 import { KubeClient } from "@cluster-os/kube";
 import { silentLogger } from "@cluster-os/std";
 import type { ApiServer } from "@cluster-os/tools/api-server";

@@ -1,4 +1,5 @@
-import { parseSecretJson, USER_SEED_KEY, UserSeed, type ConfigUser } from "@cluster-os/api";
+import { parseSecretJson, USER_SEED_KEY, UserSeed } from "@cluster-os/api";
+import type { ConfigUser } from "@cluster-os/config";
 import type { KubeClient, Secret } from "@cluster-os/kube";
 import { silentLogger } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";

@@ -1,4 +1,4 @@
-import { checkConfigFile, MAX_CONFIG_FILE_BYTES, type ConfigCheckReport } from "@cluster-os/api";
+import { checkConfigFile, MAX_CONFIG_FILE_BYTES, type ConfigCheckReport } from "@cluster-os/config";
 import { parseFormat, parseWords } from "../arguments.ts";
 import { UsageError, type Command } from "../command.ts";
 

@@ -1,5 +1,6 @@
 /** What the status screen knows about its node. Its only secret is the setup code. */
-import type { ClusterOverview, ConfigProblem, JupyterConsole, NodeStatus } from "@cluster-os/api";
+import type { ClusterOverview, JupyterConsole, NodeStatus } from "@cluster-os/api";
+import type { ConfigProblem } from "@cluster-os/config";
 
 /** A physical network card. */
 export interface Nic {

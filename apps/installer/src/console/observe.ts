@@ -4,16 +4,18 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import {
-  CONFIG_FILE_PATH,
-  ConfigFileError,
   JUPYTER_CONSOLE_PATH,
   JupyterConsole,
   LOCAL_API_SOCKET,
   OVERVIEW_PATH,
   parseOverview,
+} from "@cluster-os/api";
+import {
+  CONFIG_FILE_PATH,
+  ConfigFileError,
   type ClusterConfigFile,
   type ConfigProblem,
-} from "@cluster-os/api";
+} from "@cluster-os/config";
 import { LocalApiClient, LocalApiError } from "@cluster-os/api/drivers";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists, systemClock } from "@cluster-os/std/drivers";

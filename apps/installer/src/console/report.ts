@@ -1,5 +1,6 @@
 /** Turns facts into the text of the status screen. */
-import { CONFIG_FILE_PATH, type NodeStatus } from "@cluster-os/api";
+import type { NodeStatus } from "@cluster-os/api";
+import { CONFIG_FILE_PATH } from "@cluster-os/config";
 import type { Nic, Facts, Readiness } from "./facts.ts";
 import { networkProblem, routableAddresses } from "./network.ts";
 

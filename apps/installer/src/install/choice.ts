@@ -1,4 +1,4 @@
-import type { ClusterConfigFile } from "@cluster-os/api";
+import type { ClusterConfigFile } from "@cluster-os/config";
 import { describeDisk, formatSize, type Disk, type InspectedDisk } from "./disk.ts";
 import { MIN_DISK_BYTES } from "./layout.ts";
 

@@ -1,7 +1,7 @@
 /** Writes the network settings and SSH keys of the config file to a node's file system. */
 import { mkdir, readdir, realpath, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { CONFIG_FILE_PATH, type ClusterConfigFile, type ConfigWifi } from "@cluster-os/api";
+import { CONFIG_FILE_PATH, type ClusterConfigFile, type ConfigWifi } from "@cluster-os/config";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { withConfiguredKeys } from "./authorized-keys.ts";

@@ -1,6 +1,6 @@
 /** Renders the `wifi` setting as files of iwd; see iwd.network(5) and iwd.config(5). */
 import { pbkdf2Sync } from "node:crypto";
-import type { ConfigWifi } from "@cluster-os/api";
+import type { ConfigWifi } from "@cluster-os/config";
 
 export interface IwdNetwork {
   /** The name of the file in iwd's state directory. */

@@ -1,7 +1,7 @@
 /** cluster-os-setup: applies `wifi`, `staticAddresses` and `sshKeys` of the config file to this node. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { ConfigFileError } from "@cluster-os/api";
+import { ConfigFileError } from "@cluster-os/config";
 import { describeError } from "@cluster-os/std";
 import { readArguments } from "@cluster-os/std/drivers";
 import { applyConfigFile } from "./apply.ts";

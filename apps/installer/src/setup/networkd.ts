@@ -1,5 +1,5 @@
 /** Renders the `staticAddresses` setting as files of systemd-networkd; see systemd.network(5). */
-import type { ConfigStaticAddress } from "@cluster-os/api";
+import type { ConfigStaticAddress } from "@cluster-os/config";
 
 /**
  * These files sort before the package's 70-cluster-os-*.network. A NIC uses the first file that matches it.

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { parseConfigFile } from "@cluster-os/api";
+import { parseConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
 import { Bench, BUILD_TIME, fingerprint, GB, KEY, sh, writeAt, type Loop } from "./bench.ts";
 

@@ -1,5 +1,5 @@
 /** The YAML level of an environment.yml: fields and lists with their line numbers. */
-import { describeSyntaxError, plainSpaces, plainText, type ConfigProblem } from "@cluster-os/api";
+import { describeSyntaxError, plainSpaces, plainText, type ConfigProblem } from "@cluster-os/config";
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, type Document } from "yaml";
 
 export const MAX_ENVIRONMENT_FILE_BYTES = 64 * 1024;

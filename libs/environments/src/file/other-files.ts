@@ -1,5 +1,5 @@
 /** Recognizes files that users mistake for an environment.yml. */
-import { foreignContent, type ConfigProblem } from "@cluster-os/api";
+import { foreignContent, type ConfigProblem } from "@cluster-os/config";
 
 const LIST_PACKAGES = "list the packages that you need under `dependencies:` in an environment.yml";
 

@@ -1,4 +1,4 @@
-import { nearest, type ConfigProblem } from "@cluster-os/api";
+import { nearest, type ConfigProblem } from "@cluster-os/config";
 import { readChannels } from "./channels.ts";
 import { packageName, readDependencies } from "./dependencies.ts";
 import { EnvironmentDocument, MAX_ENVIRONMENT_FILE_BYTES, quote, type Field } from "./document.ts";

@@ -1,4 +1,4 @@
-import { decodeConfigFile } from "@cluster-os/api";
+import { decodeConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
 import fc from "fast-check";
 import { readEnvironmentFile, type EnvironmentFileOptions } from "../../src/index.ts";

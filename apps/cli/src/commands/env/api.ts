@@ -1,9 +1,9 @@
 import {
-  nearest,
   SOFTWARE_ENVIRONMENT_API_VERSION,
   SoftwareEnvironment,
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
+import { nearest } from "@cluster-os/config";
 import { resourceOfDefinition } from "@cluster-os/kube/resource";
 import { callApi, type ApiCall } from "../../api-call.ts";
 import { creating, deleting, listClusterNodes, unlessConflict } from "../../api-objects.ts";

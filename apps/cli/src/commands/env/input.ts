@@ -1,11 +1,6 @@
 /** The arguments and the file that the subcommands share. They are checked before the cluster is contacted. */
-import {
-  decodeConfigFile,
-  ENVIRONMENT_NAME,
-  ENVIRONMENT_NAME_RULE,
-  MAX_CONFIG_FILE_BYTES,
-  SoftwareEnvironmentSpec,
-} from "@cluster-os/api";
+import { ENVIRONMENT_NAME, ENVIRONMENT_NAME_RULE, SoftwareEnvironmentSpec } from "@cluster-os/api";
+import { decodeConfigFile, MAX_CONFIG_FILE_BYTES } from "@cluster-os/config";
 import { readEnvironmentFile, type EnvironmentRequest } from "@cluster-os/environments";
 import { CommandError, UsageError, type Context } from "../../command.ts";
 

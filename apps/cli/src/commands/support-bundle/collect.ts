@@ -1,4 +1,4 @@
-import { decodeConfigFile, parseConfigFile, type ClusterConfigFile } from "@cluster-os/api";
+import { decodeConfigFile, parseConfigFile, type ClusterConfigFile } from "@cluster-os/config";
 import { z } from "zod";
 import type { Machine } from "../../machines.ts";
 import { redactJson, redactText } from "./redact.ts";

@@ -1,4 +1,5 @@
-import { foreignKeyProblem, normalizeSshKeys, userKeyProblem } from "@cluster-os/api";
+import { normalizeSshKeys } from "@cluster-os/api";
+import { foreignKeyProblem, userKeyProblem } from "@cluster-os/config";
 import { CommandError, type Context } from "../../command.ts";
 
 const MAX_FILE_BYTES = 64 * 1024;

@@ -3,11 +3,11 @@ import {
   clusterUserObject,
   jupyterHubUrl,
   LAST_UID,
-  nearest,
   UserName,
   userNameOf,
   type ClusterUserObject,
 } from "@cluster-os/api";
+import { nearest } from "@cluster-os/config";
 import { delay } from "@cluster-os/std/drivers";
 import { parseWhole, parseWords } from "../../arguments.ts";
 import { CommandError, UsageError, type Context } from "../../command.ts";

@@ -1,4 +1,4 @@
-import { ConfigFileError, durationMs, parseConfigFile } from "@cluster-os/api";
+import { ConfigFileError, durationMs, parseConfigFile } from "@cluster-os/config";
 import { quantity, Timeouts } from "@cluster-os/std";
 import { listClusterNodes } from "../../api-objects.ts";
 import { clusterConfig } from "../../cluster-config.ts";

@@ -7,7 +7,7 @@ import {
   parseConfigFile,
   withJoinKey,
   type ClusterConfigFile,
-} from "@cluster-os/api";
+} from "@cluster-os/config";
 import { systemRng } from "@cluster-os/std/drivers";
 import { InstallError, messageOf } from "../error.ts";
 import { MIB } from "../layout.ts";

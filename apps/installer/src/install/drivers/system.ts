@@ -1,6 +1,6 @@
 import { mkdir, rename, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { CONFIG_FILE_PATH } from "@cluster-os/api";
+import { CONFIG_FILE_PATH } from "@cluster-os/config";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import type { Disk } from "../disk.ts";
 import { messageOf } from "../error.ts";
