@@ -1,5 +1,5 @@
+import { overlaps, parseCidr } from "@cluster-os/std/ip";
 import { z } from "zod";
-import { overlaps, parseCidr } from "./ipv4.ts";
 
 /**
  * The allowed prefix lengths. The longest ones leave room for 4,094 nodes. The shortest ones are the limits of

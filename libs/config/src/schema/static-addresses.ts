@@ -1,6 +1,6 @@
+import { overlaps, parseCidr, parseIpv4 } from "@cluster-os/std/ip";
 import { z } from "zod";
 import { checkedString, field } from "./field.ts";
-import { overlaps, parseCidr, parseIpv4 } from "./ipv4.ts";
 
 /** "This network", loopback, and multicast with everything above it. */
 const RESERVED = ["0.0.0.0/8", "127.0.0.0/8", "224.0.0.0/3"];
