@@ -1,7 +1,7 @@
 import { AGENT_LEASE_SECONDS, bootIdOfLeaseHolder } from "@cluster-os/api";
 import type { Lease } from "@cluster-os/kube";
 import { evaluateHeartbeat, observeValue, type Heartbeat, type ObservedValue } from "@cluster-os/reconcile";
-import type { Instant } from "@cluster-os/std";
+import { Timeouts, type Instant } from "@cluster-os/std";
 
 interface ObservedLease {
   readonly sighting: ObservedValue;
@@ -21,9 +21,8 @@ export class Heartbeats {
   readonly #staleWatchMs: number;
   #lastEventAt: Instant | undefined;
 
-  /** `patience` is the timeout scale. */
-  constructor(patience = 1) {
-    this.#staleWatchMs = STALE_WATCH_MS * patience;
+  constructor(timeouts = Timeouts.DEFAULT) {
+    this.#staleWatchMs = timeouts.ms(STALE_WATCH_MS);
   }
 
   /** Records an event for any Lease. If the watch was stale, all heartbeat timers restart. */
@@ -32,13 +31,14 @@ export class Heartbeats {
     this.#lastEventAt = now;
   }
 
-  /** Records a node's Lease, or its deletion if `lease` is undefined. Returns whether the node needs a reconcile. */
+  /** Records a node's Lease, or forgets the node if the Lease was deleted. Returns whether the node needs a reconcile. */
   observe(node: string, lease: Lease | undefined, now: Instant): boolean {
+    if (!lease) return this.#seen.delete(node);
     const before = this.#seen.get(node);
-    const sighting = observeValue(before?.sighting, lease?.spec?.renewTime, now);
-    const durationMs = (lease?.spec?.leaseDurationSeconds ?? AGENT_LEASE_SECONDS) * 1000;
+    const sighting = observeValue(before?.sighting, lease.spec?.renewTime, now);
+    const durationMs = (lease.spec?.leaseDurationSeconds ?? AGENT_LEASE_SECONDS) * 1000;
     const previous = this.evaluate(node, now);
-    const bootId = bootIdOfLeaseHolder(lease?.spec?.holderIdentity);
+    const bootId = bootIdOfLeaseHolder(lease.spec?.holderIdentity);
     this.#seen.set(node, { sighting, durationMs, bootId });
     return !before || before.bootId !== bootId || previous !== this.evaluate(node, now);
   }
@@ -67,10 +67,6 @@ export class Heartbeats {
 
   #isWatchStale(now: Instant): boolean {
     return this.#lastEventAt !== undefined && now - this.#lastEventAt > this.#staleWatchMs;
-  }
-
-  forget(node: string): void {
-    this.#seen.delete(node);
   }
 
   /** Restarts all heartbeat timers. Call it after a gap in observation, and when this replica becomes the leader. */

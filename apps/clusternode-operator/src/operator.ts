@@ -1,28 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 import { NAMESPACE, nodeOfAgentLease, OPERATOR_NAME } from "@cluster-os/api";
-import {
-  EventRecorder,
-  feed,
-  Informer,
-  LeaderElector,
-  Manager,
-  OPERATOR_ELECTION_TIMES,
-  patientElection,
-  RESOURCES,
-  type Change,
-  type Node,
-} from "@cluster-os/kube";
-import type { OperatorContext } from "@cluster-os/kube/operator";
-import { Controller } from "@cluster-os/reconcile/drivers";
+import { feed, RESOURCES, type Change, type Manager, type Node } from "@cluster-os/kube";
+import { createControllerContext, type OperatorContext } from "@cluster-os/kube/operator";
 import { addAddonControllers } from "./addons/controllers.ts";
 import { CLUSTER_NODE } from "./executor.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { trimClusterNode, trimNode } from "./trim.ts";
 import { NodeReconciler } from "./reconciler.ts";
-
-const NAME = "clusternode";
-/** A Node on a busy host is about 30 KB of JSON, and the operator has little memory. */
-const PAGE_SIZE = 100;
 
 export interface OperatorOptions extends OperatorContext {
   /** Fails a watch that receives no data for this many milliseconds. Default: the informer's default. */
@@ -31,56 +15,23 @@ export interface OperatorOptions extends OperatorContext {
 
 /** Creates the operator with all of its controllers, ready to run. */
 export function createOperator(options: OperatorOptions): Manager {
-  const { client, metrics, identity, listen, onLost, clock, rng, logger } = options;
-  const common = { client, clock, rng, logger };
-  const { inactivityMs, patience = 1 } = options;
-  const watching = {
-    ...common,
-    metrics: metrics.informers,
-    ...(inactivityMs !== undefined && { inactivityMs }),
-  };
-  const clusterNodes = new Informer({
-    ...watching,
-    resource: CLUSTER_NODE,
-    keep: trimClusterNode,
-    pageSize: PAGE_SIZE,
-  });
-  const nodes = new Informer({
-    ...watching,
-    resource: RESOURCES.node,
-    keep: trimNode,
-    pageSize: PAGE_SIZE,
-  });
-  const leases = new Informer({
-    ...watching,
-    resource: RESOURCES.lease,
-    selection: { namespace: NAMESPACE },
-  });
-  const heartbeats = new Heartbeats(patience);
-  const events = new EventRecorder({
-    ...common,
-    controller: `cluster-os.dev/${OPERATOR_NAME}`,
-    instance: identity,
-  });
+  const context = createControllerContext({ ...options, name: OPERATOR_NAME });
+  const { watch, clock } = context;
+  const clusterNodes = watch(CLUSTER_NODE, { keep: trimClusterNode });
+  const nodes = watch(RESOURCES.node, { keep: trimNode });
+  const leases = watch(RESOURCES.lease, { selection: { namespace: NAMESPACE }, pageSize: 500 });
+  const heartbeats = new Heartbeats(context.timeouts);
   const { reconcile } = new NodeReconciler({
-    client,
+    ...context,
     clusterNodes: clusterNodes.store,
     nodes: nodes.store,
     heartbeats,
-    events,
-    clock,
-    logger,
   });
-  const controller = new Controller({
-    name: NAME,
-    reconcile,
+  const controller = context.addController("clusternode", reconcile, {
     // More concurrency is no faster on an API server that handles a thousand heartbeats, and it would compete with them.
     concurrency: 4,
-    timeoutMs: 30_000 * patience,
-    clock,
-    rng,
-    logger,
-    metrics: metrics.ofController(NAME),
+    // The other caches may have taken long to sync, so the heartbeat timers start now.
+    onStart: () => heartbeats.restart(clock.now()),
   });
 
   feed(clusterNodes, controller);
@@ -93,33 +44,8 @@ export function createOperator(options: OperatorOptions): Manager {
     if (heartbeats.observe(node, lease, clock.now())) controller.enqueue(node);
   });
 
-  const elector = new LeaderElector({
-    ...common,
-    namespace: NAMESPACE,
-    name: OPERATOR_NAME,
-    identity,
-    times: patientElection(patience, OPERATOR_ELECTION_TIMES),
-    onLost,
-  });
-  const manager = new Manager({ logger, elector, hasColdStandby: true, metrics, listen });
-  manager.addInformer(clusterNodes, nodes, leases);
-  manager.addController({
-    name: controller.name,
-    get isHealthy() {
-      return controller.isHealthy;
-    },
-    start: () => {
-      // The other caches may have taken long to sync, so the heartbeat timers start now.
-      heartbeats.restart(clock.now());
-      controller.start();
-    },
-    stop: async (graceMs) => {
-      await controller.stop(graceMs);
-      await events.flush();
-    },
-  });
-  addAddonControllers(manager, { ...options, events, nodes, isRelevant: isRelevantNodeChange });
-  return manager;
+  addAddonControllers(context, nodes, isRelevantNodeChange);
+  return context.manager;
 }
 
 /** Filters out the kubelet's frequent status updates, unless they change a field that the operator reads. */

@@ -7,7 +7,7 @@ import {
 } from "@cluster-os/api";
 import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { KubeMetrics } from "@cluster-os/kube/metrics";
-import { seededRng, silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
 import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
@@ -63,14 +63,13 @@ describe("the add-ons' controllers on a real API server", function () {
         input: [NODE, clusterConfigurationObject(CLUSTER_CONFIGURATION_DEFAULTS)],
       }),
     );
-    client = new KubeClient(await connectAs(api, OPERATOR_USER));
+    client = new KubeClient(await connectAs(api, OPERATOR_USER), { timeouts: new Timeouts(4) });
     running = createOperator({
       client,
       metrics: new KubeMetrics(),
       identity: "test-1",
       listen: { port: 0, host: "127.0.0.1" },
       onLost: (error) => expect.fail(error.message),
-      patience: 4,
       clock: systemClock,
       rng: seededRng(1),
       logger: silentLogger,

@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Lease } from "@cluster-os/kube";
 import { Heartbeats } from "../src/heartbeats.ts";
@@ -59,18 +60,17 @@ describe("Heartbeats", () => {
     expect(heartbeats.evaluate("a", 46_000)).to.equal("expired");
   });
 
-  it("treats a deleted Lease and a forgotten node as never reported", () => {
+  it("forgets a node whose Lease was deleted", () => {
     const heartbeats = new Heartbeats();
     heartbeats.observe("n-a", lease("t1"), 0);
     expect(heartbeats.observe("n-a", undefined, 1000)).to.equal(true);
     expect(heartbeats.evaluate("n-a", 1000)).to.equal("never");
-    heartbeats.observe("n-b", lease("t1"), 0);
-    heartbeats.forget("n-b");
-    expect(heartbeats.evaluate("n-b", 1)).to.equal("never");
+    // Only an unknown node needs a reconcile for a Lease that was never renewed.
+    expect(heartbeats.observe("n-a", lease(), 2000)).to.equal(true);
   });
 
   it("applies the timeout scale to the stale-watch limit", () => {
-    const [unscaled, scaled] = [new Heartbeats(), new Heartbeats(10)];
+    const [unscaled, scaled] = [new Heartbeats(), new Heartbeats(new Timeouts(10))];
     for (const heartbeats of [unscaled, scaled]) {
       heartbeats.recordEvent(0);
       heartbeats.observe("n-a", lease("t1", 20), 0);

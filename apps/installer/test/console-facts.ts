@@ -1,4 +1,5 @@
 import type { NodeStatus } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 import type { Nic, Facts } from "../src/console/facts.ts";
 
 export const CABLE: Nic = {
@@ -50,7 +51,7 @@ export function factsOf(status: NodeStatus, change: Partial<Facts> = {}): Facts 
     hasJoinKey: true,
     configProblems: [],
     isRescueShellOpen: false,
-    patience: 1,
+    timeouts: Timeouts.DEFAULT,
     ...change,
   };
 }

@@ -3,21 +3,11 @@ import {
   ClusterUser,
   JUPYTERHUB_NAMESPACE,
   JUPYTERHUB_OPERATOR_NAME,
-  NAMESPACE,
   type ClusterNodeObject,
   type ClusterUserObject,
 } from "@cluster-os/api";
-import {
-  EventRecorder,
-  Informer,
-  LeaderElector,
-  Manager,
-  OPERATOR_ELECTION_TIMES,
-  patientElection,
-  resourceOfDefinition,
-} from "@cluster-os/kube";
-import type { OperatorContext } from "@cluster-os/kube/operator";
-import { Controller } from "@cluster-os/reconcile/drivers";
+import { resourceOfDefinition, type Manager } from "@cluster-os/kube";
+import { createControllerContext, type OperatorContext } from "@cluster-os/kube/operator";
 import { startAccountsService } from "./accounts/index.ts";
 import type { JupyterContext } from "./context.ts";
 import { addDefaultController } from "./default-hub.ts";
@@ -32,8 +22,6 @@ import type { Installation } from "./release/installation.ts";
 import { addReleaseController } from "./release/reconciler.ts";
 import { addTlsController } from "./tls/index.ts";
 
-const PAGE_SIZE = 100;
-const RECONCILE_TIMEOUT_MS = 30_000;
 /** A release that is cut short is recovered by the next leader, so a stopping operator does not wait for it. */
 const GRACE_MS = 2000;
 
@@ -67,57 +55,10 @@ export async function createOperator(options: OperatorContext, more: OperatorOpt
 
 /** The shared parts without any controller. */
 export function createContext(options: OperatorContext): JupyterContext {
-  const { client, metrics, identity, listen, onLost, clock, rng, logger, patience = 1 } = options;
-  const common = { client, clock, rng, logger };
-  const elector = new LeaderElector({
-    ...common,
-    namespace: NAMESPACE,
-    name: JUPYTERHUB_OPERATOR_NAME,
-    identity,
-    times: patientElection(patience, OPERATOR_ELECTION_TIMES),
-    onLost,
-  });
-  const manager = new Manager({ logger, elector, hasColdStandby: true, metrics, listen, graceMs: GRACE_MS });
-  const events = new EventRecorder({
-    ...common,
-    controller: `cluster-os.dev/${JUPYTERHUB_OPERATOR_NAME}`,
-    instance: identity,
-  });
-  const watch: JupyterContext["watch"] = (resource, more) => {
-    const informer = new Informer({
-      ...common,
-      ...more,
-      resource,
-      metrics: metrics.informers,
-      pageSize: PAGE_SIZE,
-    });
-    manager.addInformer(informer);
-    return informer;
-  };
-  const addController: JupyterContext["addController"] = (
-    name,
-    reconcile,
-    timeoutMs = RECONCILE_TIMEOUT_MS,
-  ) => {
-    const controller = new Controller({
-      name,
-      reconcile,
-      timeoutMs: timeoutMs * patience,
-      clock,
-      rng,
-      logger,
-      metrics: metrics.ofController(name),
-    });
-    manager.addController(controller);
-    return controller;
-  };
+  const context = createControllerContext({ ...options, name: JUPYTERHUB_OPERATOR_NAME, graceMs: GRACE_MS });
+  const { watch } = context;
   return {
-    ...common,
-    manager,
-    events,
-    patience,
-    watch,
-    addController,
+    ...context,
     jupyterHubs: watch(JUPYTER_HUBS, { keepManagedFields: true }),
     clusterNodes: watch(resourceOfDefinition<ClusterNodeObject>(ClusterNode), { keep: withoutMesh }),
     clusterUsers: watch(resourceOfDefinition<ClusterUserObject>(ClusterUser)),

@@ -67,13 +67,13 @@ function containerProblem({ state, lastState }: V1ContainerStatus): string | und
  * lock on the database keeps two hubs apart.
  */
 export function addStuckPodRemover(
-  { addController, client, clock, patience }: JupyterContext,
+  { addController, client, clock, timeouts }: JupyterContext,
   pods: Informer<Pod>,
 ): void {
   const controller = addController("stuck-pods", async (key, signal) => {
     const metadata = pods.store.get(key)?.metadata;
     if (metadata?.deletionTimestamp === undefined) return undefined;
-    const leftMs = Date.parse(metadata.deletionTimestamp) + STUCK_MS * patience - clock.wallTime();
+    const leftMs = Date.parse(metadata.deletionTimestamp) + timeouts.ms(STUCK_MS) - clock.wallTime();
     if (leftMs > 0) return again(leftMs);
     const body = { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } };
     await client

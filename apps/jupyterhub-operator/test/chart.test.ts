@@ -1,5 +1,6 @@
 import { JupyterHubSpec } from "@cluster-os/api";
 import { hubConfig, type HubConfig } from "@cluster-os/jupyter-hub-config";
+import { Timeouts } from "@cluster-os/std";
 import { helm } from "@cluster-os/tools/helm";
 import type { V1ConfigMap, V1Deployment } from "@kubernetes/client-node";
 import { expect } from "chai";
@@ -40,7 +41,7 @@ describe("the Helm chart jupyterhub", function () {
   });
   let rendered: Awaited<ReturnType<typeof render>>;
   before(async () => {
-    rendered = await render(chartValues(spec, IMAGES, 1.5));
+    rendered = await render(chartValues(spec, IMAGES, new Timeouts(1.5)));
   });
 
   it("gives the hub its configuration unchanged, whatever text it holds", () => {

@@ -11,7 +11,7 @@ import {
 } from "@cluster-os/api";
 import { KubeClient, RESOURCES, type Resource } from "@cluster-os/kube";
 import { KubeMetrics } from "@cluster-os/kube/metrics";
-import { silentLogger, type LogFields, type Logger } from "@cluster-os/std";
+import { silentLogger, Timeouts, type LogFields, type Logger } from "@cluster-os/std";
 import { delay, systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
 import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
@@ -47,7 +47,7 @@ describe("the release, with helm and a real API server", function () {
 
   async function startOperator(timeoutMs = 240_000): Promise<void> {
     const kubeconfig = join(directory ?? "", "kubeconfig");
-    const client = new KubeClient(await connectByKubeconfig(kubeconfig));
+    const client = new KubeClient(await connectByKubeconfig(kubeconfig), { timeouts: new Timeouts(4) });
     const record = (message: string, fields?: LogFields) =>
       void logged.push(`${message} ${JSON.stringify(fields)}`);
     const logger: Logger = { ...silentLogger, warn: record, error: record, child: () => logger };
@@ -56,7 +56,6 @@ describe("the release, with helm and a real API server", function () {
       metrics: new KubeMetrics(),
       identity: crypto.randomUUID(),
       listen: { port: 0, host: "127.0.0.1" },
-      patience: 4,
       onLost: (error) => record(error.message),
       clock: systemClock,
       rng: systemRng,

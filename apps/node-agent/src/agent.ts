@@ -1,7 +1,7 @@
 import { distinct } from "@cluster-os/reconcile";
 import { repeat, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import type { AgentCertificateResponse, NodeStatus } from "@cluster-os/api";
-import type { Clock, Logger, Rng } from "@cluster-os/std";
+import { Timeouts, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { Access, type Credentials } from "./access.ts";
 import type { AgentKube } from "./kube.ts";
@@ -29,8 +29,7 @@ export interface AgentOptions {
   readonly rng: Rng;
   readonly logger: Logger;
   readonly pace?: Partial<AgentPace>;
-  /** The multiplier for periods and timeouts on a slow node. Default 1. */
-  readonly timeoutScale?: number;
+  readonly timeouts?: Timeouts;
 }
 
 /** Milliseconds between the rounds of each loop. */
@@ -66,7 +65,7 @@ const ROLE_REPORT_MS = 2000;
  * status. The loops of the installed roles run beside them.
  */
 export async function runAgent(options: AgentOptions, signal: AbortSignal): Promise<void> {
-  const { bootstrap, host, clock, rng, logger, timeoutScale = 1 } = options;
+  const { bootstrap, host, clock, rng, logger, timeouts = Timeouts.DEFAULT } = options;
   const pace = { ...PACE, ...options.pace };
   using access: Access = new Access({
     nodeName: async (until) => (await bootstrap.status(until)).name,
@@ -86,9 +85,9 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
     host,
     bootstrapStatus: (until) => bootstrap.status(until),
     roles: () => roles.reports(),
-    pollMs: pace.reportMs * timeoutScale,
-    rereadMs: pace.rereadMs * timeoutScale,
-    timeoutScale,
+    pollMs: timeouts.ms(pace.reportMs),
+    rereadMs: timeouts.ms(pace.rereadMs),
+    timeouts,
     clock,
     logger,
   });
@@ -105,13 +104,13 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
     clock,
     rng,
     logger,
-    timeoutScale,
+    timeouts,
   };
   const openers = Object.entries(options.roles ?? {}) as [RoleName, OpenRole][];
   await Promise.all(openers.map(([name, open]) => roles.open(name, open, context)));
 
   const loop = (name: string, everyMs: number, spec: Pick<LoopSpec, "round" | "triggers">) =>
-    repeat({ name, everyMs: everyMs * timeoutScale, ...spec, clock, rng, logger }, signal);
+    repeat({ name, everyMs: timeouts.ms(everyMs), ...spec, clock, rng, logger }, signal);
   const heartbeat = (until: AbortSignal) => access.use((kube) => kube.renewLease(clock.wallTime(), until));
   const reported = new AbortController();
   const report = (until: AbortSignal) =>
@@ -121,19 +120,17 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
       return nextMs;
     });
   const firstReport = () =>
-    delay(pace.firstReportMs * timeoutScale, AbortSignal.any([signal, reported.signal])).catch(
-      () => undefined,
-    );
+    delay(timeouts.ms(pace.firstReportMs), AbortSignal.any([signal, reported.signal])).catch(() => undefined);
   const keepAccess = loop("access", pace.accessMs, {
-    triggers: [throttled(access.rejected, pace.accessMs * timeoutScale)],
-    round: async (until) => Math.max(await access.round(until), pace.accessMs * timeoutScale),
+    triggers: [throttled(access.rejected, timeouts.ms(pace.accessMs))],
+    round: async (until) => Math.max(await access.round(until), timeouts.ms(pace.accessMs)),
   });
   await access.opened(signal);
   await Promise.all([
     keepAccess,
     firstReport().then(() => loop("heartbeat", pace.heartbeatMs, { round: heartbeat })),
     loop("report", pace.reportMs, {
-      triggers: [throttled(roles.reportsChanged, ROLE_REPORT_MS * timeoutScale)],
+      triggers: [throttled(roles.reportsChanged, timeouts.ms(ROLE_REPORT_MS))],
       round: report,
     }),
     roles.run(signal),

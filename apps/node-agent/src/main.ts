@@ -15,7 +15,7 @@ import { canSetClock, readTracking } from "@cluster-os/time/drivers";
 import { runAgent } from "./agent.ts";
 import { openKube } from "./drivers/kube.ts";
 import { isKubeletHealthy, KUBELET_HEALTH_URL } from "./drivers/kubelet.ts";
-import { queryTimeoutScale } from "./drivers/timeout-scale.ts";
+import { queryTimeouts } from "./drivers/timeout-scale.ts";
 import { openAccountsRole } from "./roles/accounts/index.ts";
 import { openEnvironmentsRole } from "./roles/environments/index.ts";
 import { openJupyterRole } from "./roles/jupyter/index.ts";
@@ -35,21 +35,21 @@ const shared = { clock: systemClock, rng: systemRng, logger };
 logger.info("node-agent started", { pid: process.pid });
 for (const name of ["cluster-os", "cluster-os-accounts", "cluster-os-storage", "cluster-os-environments"])
   await checkStateDirectory(`/var/lib/${name}`);
-const timeoutScale = await queryTimeoutScale(shared, signal);
+const timeouts = await queryTimeouts(shared, signal);
 // The kubelet reports the content of the same file as the Node's bootID.
 const bootId = (await readFileIfExists("/proc/sys/kernel/random/boot_id"))?.toString("utf8").trim();
 await runAgent(
   {
-    bootstrap: new LocalApiClient({ patience: timeoutScale }),
+    bootstrap: new LocalApiClient({ timeouts }),
     host: {
       capabilities: () => readCapabilities("/"),
       versions: () => readVersions("/"),
-      isKubeletHealthy: (until) => isKubeletHealthy(KUBELET_HEALTH_URL, until, timeoutScale),
+      isKubeletHealthy: (until) => isKubeletHealthy(KUBELET_HEALTH_URL, until, timeouts),
       clock: async (until) => ({ tracking: await readTracking(until), canSetClock: await canSetClock() }),
       chronyRun: () => systemUnits.invocation("chrony.service"),
       showReady: (ready) => writeFileIfChanged(READY_FILE, JSON.stringify(ready ?? {}), { mode: 0o644 }),
     },
-    openKube: (credentials) => openKube(credentials, { timeoutScale, bootId }),
+    openKube: (credentials) => openKube(credentials, { timeouts, bootId }),
     roles: {
       slurm: openSlurmRole,
       accounts: openAccountsRole,
@@ -57,7 +57,7 @@ await runAgent(
       jupyter: openJupyterRole,
       environments: openEnvironmentsRole,
     },
-    timeoutScale,
+    timeouts,
     ...shared,
   },
   signal,

@@ -1,4 +1,5 @@
 import type { ClusterNodeStatus, Condition } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import fc from "fast-check";
 import { kubernetesCondition, meshCondition, slurmCondition } from "../src/report/conditions.ts";
@@ -161,6 +162,12 @@ describe("KubernetesReady", () => {
       expect(condition ? `${condition.status} ${condition.reason}` : "as before").to.equal(expected);
     });
   }
+
+  it("gives the kubelet of a slow node longer to restart", () => {
+    const statusAfter = (unhealthyForMs: number) =>
+      kubernetesCondition("ready", { isHealthy: false, unhealthyForMs }, new Timeouts(10))?.status;
+    expect([149_000, 150_000].map(statusAfter)).to.deep.equal([undefined, "False"]);
+  });
 });
 
 describe("SlurmRegistered", () => {

@@ -1,5 +1,5 @@
 import type { ClusterNodeStatus, NodeStatus, SlurmNodeStatus } from "@cluster-os/api";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import type { ClockObserved } from "@cluster-os/time";
 import { expect } from "chai";
 import { KubeError } from "@cluster-os/kube";
@@ -75,7 +75,7 @@ describe("reporter", () => {
       roles: () => [{ name: "slurm", status: slurm && { slurm }, conditions: undefined }, ...others],
       pollMs: 5000,
       rereadMs: 30_000,
-      timeoutScale: 1,
+      timeouts: Timeouts.DEFAULT,
       clock: { now: () => now, wallTime: () => NOW_MS },
       logger: silentLogger,
     });

@@ -1,7 +1,7 @@
 import { AGENT_LEASE_SECONDS, readSlurmLease } from "@cluster-os/api";
 import type { Lease } from "@cluster-os/kube";
 import { isUnchangedFor, observeValue, type ObservedValue } from "@cluster-os/reconcile";
-import type { Instant } from "@cluster-os/std";
+import { Timeouts, type Instant } from "@cluster-os/std";
 
 /**
  * Extra wait after the Lease expires, in milliseconds. By the expiry, the holder has stopped slurmctld or is backed by a
@@ -28,9 +28,9 @@ export class LeaseMonitor {
   #lastResponseAt: Instant | undefined;
   #seen: { readonly sighting: ObservedValue; readonly durationMs: number } | undefined;
 
-  constructor(patience = 1) {
-    this.#nodeFailureMs = NODE_FAILURE_MS * patience;
-    this.#apiOutageMs = API_OUTAGE_MS * patience;
+  constructor(timeouts = Timeouts.DEFAULT) {
+    this.#nodeFailureMs = timeouts.ms(NODE_FAILURE_MS);
+    this.#apiOutageMs = timeouts.ms(API_OUTAGE_MS);
   }
 
   /** Records any response from the API. After an API outage, this restarts the expiry timer. */

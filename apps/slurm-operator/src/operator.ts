@@ -18,22 +18,16 @@ import {
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
 import {
-  EventRecorder,
-  Informer,
   keyOf,
-  LeaderElector,
-  Manager,
-  patientElection,
   resourceOfDefinition,
   RESOURCES,
   type Change,
   type ElectionTimes,
   type KubeObject,
   type Lease,
-  type ManagedController,
+  type Manager,
 } from "@cluster-os/kube";
-import type { OperatorContext } from "@cluster-os/kube/operator";
-import { Controller } from "@cluster-os/reconcile/drivers";
+import { createControllerContext, type OperatorContext } from "@cluster-os/kube/operator";
 import { trimClusterNode, trimEnvironment, trimNode } from "./trim.ts";
 import { slurmMetrics } from "./metrics.ts";
 import { requiredVersionOf } from "./plan/environments.ts";
@@ -42,9 +36,6 @@ import { CONTROLLER_LEASE, SLURM_CLUSTER, SlurmReconciler } from "./reconciler.t
 import { LeaseMonitor } from "./lease-monitor.ts";
 import { SLURM_TOKEN, TokenReconciler } from "./token-reconciler.ts";
 
-const NAME = "slurmcluster";
-const TOKENS_NAME = "slurmtoken";
-const PAGE_SIZE = 100;
 /**
  * Shorter than the times of Kubernetes' own components, because a failed node may have run both slurmctld and the leading
  * operator, and jobs then wait for the standby to take over. If one request is lost with an API server, there is still time for a
@@ -53,62 +44,46 @@ const PAGE_SIZE = 100;
 const ELECTION: ElectionTimes = { leaseMs: 10_000, renewDeadlineMs: 7000, retryMs: 1200 };
 
 /** Creates the operator's informers, controllers and leader election, ready to run. */
-export function createOperator(context: OperatorContext): Manager {
-  const { client, metrics, identity, node, listen, patience = 1, onLost, clock, rng, logger } = context;
-  const common = { client, clock, rng, logger };
-  const watching = { ...common, metrics: metrics.informers };
+export function createOperator(options: OperatorContext): Manager {
+  const context = createControllerContext({
+    ...options,
+    name: SLURM_OPERATOR_NAME,
+    electionTimes: ELECTION,
+    // The standby runs its informers, so that it already knows the age of the controller's Lease when it takes over.
+    hasColdStandby: false,
+    // The leader should not share a node with slurmctld. Losing both would delay the failover by another lease duration.
+    isMisplaced: (): boolean => {
+      const holder = readSlurmLease(leases.store.get(CONTROLLER_LEASE))?.holder;
+      return holder !== undefined && holder === options.node;
+    },
+    onAnswer: (): void => leaseMonitor.recordApiResponse(clock.now()),
+  });
+  const { watch, addController, elector, metrics, clock } = context;
   // Watching by name allows RBAC to grant access by name.
-  const slurmClusters = new Informer({
-    ...watching,
-    resource: SLURM_CLUSTER,
+  const slurmClusters = watch(SLURM_CLUSTER, {
     selection: { fieldSelector: `metadata.name=${SLURM_CLUSTER_NAME}` },
   });
-  const clusterNodes = new Informer({
-    ...watching,
-    resource: resourceOfDefinition<ClusterNodeObject>(ClusterNode),
-    keep: trimClusterNode,
-    pageSize: PAGE_SIZE,
-  });
-  const nodes = new Informer({
-    ...watching,
-    resource: RESOURCES.node,
-    keep: trimNode,
-    pageSize: PAGE_SIZE,
-  });
-  const leases = new Informer({
-    ...watching,
-    resource: RESOURCES.lease,
+  const clusterNodes = watch(resourceOfDefinition<ClusterNodeObject>(ClusterNode), { keep: trimClusterNode });
+  const nodes = watch(RESOURCES.node, { keep: trimNode });
+  const leases = watch(RESOURCES.lease, {
     selection: { namespace: NAMESPACE, fieldSelector: `metadata.name=${slurmLeaseName(SLURM_CLUSTER_NAME)}` },
   });
-  const revocations = new Informer({
-    ...watching,
-    resource: RESOURCES.configMap,
+  const revocations = watch(RESOURCES.configMap, {
     selection: { namespace: NAMESPACE, labelSelector: REVOKED_LABEL },
   });
-  const tokens = new Informer<SlurmTokenObject>({ ...watching, resource: SLURM_TOKEN, pageSize: PAGE_SIZE });
-  const clusterUsers = new Informer({
-    ...watching,
-    resource: resourceOfDefinition<ClusterUserObject>(ClusterUser),
-    pageSize: PAGE_SIZE,
-  });
-  const jupyterHubs = new Informer({ ...watching, resource: resourceOfDefinition(JupyterHub) });
-  const environments = new Informer({
-    ...watching,
-    resource: resourceOfDefinition<SoftwareEnvironmentObject>(SoftwareEnvironment),
+  const tokens = watch<SlurmTokenObject>(SLURM_TOKEN);
+  const clusterUsers = watch(resourceOfDefinition<ClusterUserObject>(ClusterUser));
+  const jupyterHubs = watch(resourceOfDefinition(JupyterHub));
+  const environments = watch(resourceOfDefinition<SoftwareEnvironmentObject>(SoftwareEnvironment), {
     keep: trimEnvironment,
   });
   const effectiveClusters = {
     get: (key: string) =>
       withRestForJupyter(slurmClusters.store.get(key), jupyterHubs.store.list().length > 0),
   };
-  const leaseMonitor = new LeaseMonitor(patience);
-  const events = new EventRecorder({
-    ...common,
-    controller: `cluster-os.dev/${SLURM_OPERATOR_NAME}`,
-    instance: identity,
-  });
+  const leaseMonitor = new LeaseMonitor(context.timeouts);
   const { reconcile } = new SlurmReconciler({
-    ...common,
+    ...context,
     slurmClusters: effectiveClusters,
     clusterNodes: clusterNodes.store,
     nodes: nodes.store,
@@ -116,20 +91,9 @@ export function createOperator(context: OperatorContext): Manager {
     leases: leases.store,
     revocations: revocations.store,
     leaseMonitor,
-    events,
-    patience,
-  });
-  const controller = new Controller({
-    name: NAME,
-    reconcile,
-    concurrency: 1,
-    timeoutMs: 30_000 * patience,
-    clock,
-    rng,
-    logger,
-    metrics: metrics.ofController(NAME),
   });
   const enqueue = (): void => controller.enqueue(SLURM_CLUSTER_NAME);
+  const controller = addController("slurmcluster", reconcile, { onStart: enqueue });
   for (const { store } of [slurmClusters, clusterNodes, nodes, revocations])
     store.onChange(onDifference(enqueue));
   environments.store.onChange(onDifference(enqueue, requiredVersionOf));
@@ -141,24 +105,17 @@ export function createOperator(context: OperatorContext): Manager {
     // The holder renews the Lease every second. A renewal needs a reconcile pass only if the Lease had expired.
     if (wasExpired || !isRenewal(change)) enqueue();
   });
-  const tokenController = new Controller({
-    name: TOKENS_NAME,
-    reconcile: new TokenReconciler({
-      ...common,
-      tokens: tokens.store,
-      slurmClusters: effectiveClusters,
-      clusterNodes: clusterNodes.store,
-      clusterUsers: clusterUsers.store,
-    }).reconcile,
-    timeoutMs: 30_000 * patience,
-    clock,
-    rng,
-    logger,
-    metrics: metrics.ofController(TOKENS_NAME),
+  const tokenReconciler = new TokenReconciler({
+    ...context,
+    tokens: tokens.store,
+    slurmClusters: effectiveClusters,
+    clusterNodes: clusterNodes.store,
+    clusterUsers: clusterUsers.store,
   });
   const enqueueTokens = (): void => {
     for (const token of tokens.store.list()) tokenController.enqueue(keyOf(token.metadata));
   };
+  const tokenController = addController("slurmtoken", tokenReconciler.reconcile, { onStart: enqueueTokens });
   tokens.store.onChange(({ object }) => tokenController.enqueue(keyOf(object.metadata)));
   // Tokens depend on the users, on whether the REST API is enabled, and on key rotations, which the status shows.
   slurmClusters.store.onChange(onDifference(enqueueTokens, viewForTokens));
@@ -169,42 +126,11 @@ export function createOperator(context: OperatorContext): Manager {
     enqueue();
     enqueueTokens();
   });
-  const elector = new LeaderElector({
-    ...common,
-    namespace: NAMESPACE,
-    name: SLURM_OPERATOR_NAME,
-    identity,
-    times: patientElection(patience, ELECTION),
-    // The leader should not share a node with slurmctld. Losing both would delay the failover by another lease duration.
-    isMisplaced: () => {
-      const holder = readSlurmLease(leases.store.get(CONTROLLER_LEASE))?.holder;
-      return holder !== undefined && holder === node;
-    },
-    onLost,
-    onAnswer: () => leaseMonitor.recordApiResponse(clock.now()),
-  });
   for (const observable of slurmMetrics(() =>
     elector.isLeader ? slurmClusters.store.get(SLURM_CLUSTER_NAME)?.status : undefined,
   ))
     metrics.show(observable);
-  // The standby runs its informers, so that it already knows the age of the controller's Lease when it takes over.
-  const manager = new Manager({ logger, elector, metrics, listen });
-  manager.addInformer(
-    slurmClusters,
-    clusterNodes,
-    nodes,
-    leases,
-    revocations,
-    tokens,
-    clusterUsers,
-    jupyterHubs,
-    environments,
-  );
-  manager.addController(
-    whileLeading(controller, enqueue, () => events.flush()),
-    whileLeading(tokenController, enqueueTokens),
-  );
-  return manager;
+  return context.manager;
 }
 
 /** Returns whether a change to the controller's Lease only updated its renewal time. */
@@ -212,28 +138,6 @@ function isRenewal(change: Change<Lease>): boolean {
   if (change.kind !== "updated") return false;
   const contents = (lease: Lease) => ({ ...readSlurmLease(lease), renewTime: undefined });
   return isDeepStrictEqual(contents(change.object), contents(change.previous));
-}
-
-/** Wraps a controller so that it enqueues everything on start, and calls `flush` after it has stopped. */
-function whileLeading(
-  controller: Controller,
-  enqueue: () => void,
-  flush: () => Promise<void> = async () => undefined,
-): ManagedController {
-  return {
-    name: controller.name,
-    get isHealthy() {
-      return controller.isHealthy;
-    },
-    start: () => {
-      controller.start();
-      enqueue();
-    },
-    stop: async (graceMs) => {
-      await controller.stop(graceMs);
-      await flush();
-    },
-  };
 }
 
 /**

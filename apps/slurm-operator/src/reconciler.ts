@@ -38,7 +38,7 @@ import {
 } from "@cluster-os/kube";
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
 import { ConfigurationError, renderConfig, slurmNodeOf } from "@cluster-os/slurm";
-import { compareText, type Clock, type Logger, type Rng } from "@cluster-os/std";
+import { compareText, type Clock, type Logger, type Rng, type Timeouts } from "@cluster-os/std";
 import { reconcileKeys } from "./reconcile-keys.ts";
 import { withServices, type PlannedConfig } from "./plan/config.ts";
 import { planConfinement, type ConfinementPlan } from "./plan/confinement.ts";
@@ -78,7 +78,7 @@ export interface SlurmReconcilerOptions {
   readonly revocations: Pick<Store<ConfigMap>, "list">;
   readonly leaseMonitor: LeaseMonitor;
   readonly events: Pick<EventRecorder, "record">;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
@@ -121,7 +121,7 @@ export class SlurmReconciler {
     const config = await this.#configure(observed, signal);
     const ofMembers: Observed = { ...observed, nodeInfos: participatingNodes(nodeInfos, this.#holder) };
     const keys = parsed.success ? await this.#reconcileKeys(ofMembers, signal) : undefined;
-    this.#behind = nodesWithStaleKey({ ...ofMembers, keys: keys?.keys, patience: this.#options.patience });
+    this.#behind = nodesWithStaleKey({ ...ofMembers, keys: keys?.keys, timeouts: this.#options.timeouts });
     await this.#updateStatus(observed, config, keys?.keys, signal);
     if (parsed.success) await this.#reconcileRest(observed, signal);
     const delays = [keys?.requeueAfterMs, conflictMs, leaseMonitor.requeueAfterMs(clock.now())].filter(
@@ -205,14 +205,14 @@ export class SlurmReconciler {
   }
 
   async #reconcileKeys({ cluster, spec, nodeInfos, nowMs }: Observed, signal: AbortSignal) {
-    const { client, revocations, rng, patience, logger } = this.#options;
+    const { client, revocations, rng, timeouts, logger } = this.#options;
     const rules = {
       auth: spec.auth,
       rotationSeconds: durationSeconds(spec.keys.rotationInterval) ?? Infinity,
       asked: cluster.metadata.annotations?.[ROTATE_KEYS_ANNOTATION] ?? "",
       revocations: revocationsDigest(revocations.list()),
     };
-    const result = await reconcileKeys(client, { ...rules, nodeInfos, nowMs, patience }, rng, signal);
+    const result = await reconcileKeys(client, { ...rules, nodeInfos, nowMs, timeouts }, rng, signal);
     if (result.done) {
       logger.info("updated the keys", { action: result.done.reason });
       this.#record(cluster, result.done.reason, result.done.note);

@@ -1,5 +1,5 @@
 import { slurmKeysObject, type SlurmKeys } from "@cluster-os/api";
-import { seededRng } from "@cluster-os/std";
+import { seededRng, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { applyKeysAction } from "../src/apply-keys-action.ts";
 import {
@@ -134,7 +134,7 @@ describe("planKeys", () => {
         revocations: "",
         nodeInfos: [nodeInfo("n-a")],
         nowMs: NOW,
-        patience: 1,
+        timeouts: Timeouts.DEFAULT,
         ...inputs,
       };
       const action = planKeys(observed);
@@ -169,9 +169,9 @@ describe("planKeys", () => {
         { ...one, next: old },
         { ...one, current: old },
       ])
-        expect(nodesWithStaleKey({ keys, nodeInfos: nodes, nowMs: NOW, patience: 1 })).to.deep.equal(
-          expected,
-        );
+        expect(
+          nodesWithStaleKey({ keys, nodeInfos: nodes, nowMs: NOW, timeouts: Timeouts.DEFAULT }),
+        ).to.deep.equal(expected);
     });
   }
 
@@ -183,7 +183,25 @@ describe("planKeys", () => {
       asked: "",
       revocations: "",
     } as const;
-    expect(keysRequeueMs({ ...waiting, nodeInfos: [], nowMs: NOW, patience: 1 })).to.equal(59_000);
+    expect(keysRequeueMs({ ...waiting, nodeInfos: [], nowMs: NOW, timeouts: Timeouts.DEFAULT })).to.equal(
+      59_000,
+    );
+  });
+
+  it("requeues at the switch and when the promotion is due, and does not poll in between", () => {
+    const requeueMs = (auth: KeysObserved["auth"], switchInMs: number) =>
+      keysRequeueMs({
+        keys: { ...staged, switchAt: iso(switchInMs) },
+        auth,
+        rotationSeconds: 3600,
+        asked: "",
+        revocations: "",
+        nodeInfos: [],
+        nowMs: NOW,
+        timeouts: Timeouts.DEFAULT,
+      });
+    expect([5000, 0, -45_000].map((ms) => requeueMs("munge", ms))).to.deep.equal([5000, 60_000, 15_000]);
+    expect([5000, 0, -100_000].map((ms) => requeueMs("slurm", ms))).to.deep.equal([5000, 60_000, 20_000]);
   });
 
   it("requeues when the rotation is due, and at least hourly", () => {
@@ -193,7 +211,7 @@ describe("planKeys", () => {
       revocations: "",
       nodeInfos: [],
       nowMs: NOW,
-      patience: 1,
+      timeouts: Timeouts.DEFAULT,
     } satisfies Partial<KeysObserved>;
     const requeueMs = (rotationSeconds: number) => keysRequeueMs({ ...idle, auth: "munge", rotationSeconds });
     expect([60, 86_400, Infinity].map(requeueMs)).to.deep.equal([59_000, 3_600_000, 3_600_000]);

@@ -1,5 +1,6 @@
 import { SLURM_CLUSTER_NAME, slurmLeaseObject } from "@cluster-os/api";
 import type { Lease } from "@cluster-os/kube";
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { LeaseMonitor } from "../src/lease-monitor.ts";
 import { lease } from "./fixtures.ts";
@@ -32,11 +33,11 @@ describe("LeaseMonitor", () => {
   });
 
   it("reports a long expiry after three node-agent Leases, multiplied by the timeout scale", () => {
-    for (const [patience, expiryMs, nodeFailureMs] of [
+    for (const [scale, expiryMs, nodeFailureMs] of [
       [1, 9000, 45_000],
       [4, 25_000, 180_000],
     ] as const) {
-      const monitor = new LeaseMonitor(patience);
+      const monitor = new LeaseMonitor(new Timeouts(scale));
       monitor.observe(renewed(0), 0);
       expect(monitor.isLongExpired(expiryMs + nodeFailureMs)).to.equal(false);
       expect(monitor.isLongExpired(expiryMs + nodeFailureMs + 1)).to.equal(true);
@@ -44,13 +45,13 @@ describe("LeaseMonitor", () => {
   });
 
   it("does not mistake an undetected API outage for an expiry, at any timeout scale", () => {
-    for (const patience of [1, 2, 10]) {
-      const monitor = new LeaseMonitor(patience);
+    for (const scale of [1, 2, 10]) {
+      const monitor = new LeaseMonitor(new Timeouts(scale));
       monitor.observe(renewed(0), 0);
       monitor.recordApiResponse(0);
-      const longest = 6000 * patience;
+      const longest = 6000 * scale;
       monitor.recordApiResponse(longest);
-      expect(monitor.isExpired(longest), `timeout scale ${patience}`).to.equal(false);
+      expect(monitor.isExpired(longest), `timeout scale ${scale}`).to.equal(false);
     }
   });
 

@@ -17,7 +17,7 @@ import {
 } from "@cluster-os/api";
 import { KubeClient, resourceOfDefinition, RESOURCES } from "@cluster-os/kube";
 import { KubeMetrics } from "@cluster-os/kube/metrics";
-import { seededRng, silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { delay, systemClock, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
 import { connectAs, startCluster } from "@cluster-os/tools/cluster";
@@ -52,6 +52,7 @@ describe("slurm-operator with its own RBAC permissions, on a real API server wit
     expect((await api.kubectl(role)).isDone).to.equal(true);
     admin = new KubeClient(await connectAs(api, "admin"), { timeoutMs: 60_000 });
     operator = new KubeClient(await connectAs(api, SLURM_OPERATOR_USER), {
+      timeouts: new Timeouts(10),
       timeoutMs: 60_000,
       onRequest: ({ method, status }) => void (method !== "GET" && writes.push(`${method} ${status}`)),
     });
@@ -62,7 +63,6 @@ describe("slurm-operator with its own RBAC permissions, on a real API server wit
       identity: "test",
       listen: { port: 0, host: "127.0.0.1" },
       // A large timeout scale makes leader election renewals rare, so that the test sees the other writes.
-      patience: 10,
       onLost: () => undefined,
       clock: systemClock,
       rng: seededRng(5),

@@ -8,7 +8,7 @@ import {
 import { directoryChanged } from "@cluster-os/host";
 import { distinct, Notifier } from "@cluster-os/reconcile";
 import { Loop, RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
-import { describeError, type Clock, type Logger, type Rng } from "@cluster-os/std";
+import { describeError, Timeouts, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import { waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
 import { cephLayout, type StorageRoots } from "@cluster-os/storage";
 import { BUSY_MS } from "./ceph/node.ts";
@@ -28,8 +28,8 @@ export interface AgentOptions {
   /** An upper limit for the OSD's file. */
   readonly limitBytes: number | undefined;
   readonly host: Host;
-  /** How many times slower than usual this node is. It is called once the mesh address exists. */
-  patience(): Promise<number>;
+  /** Called once the mesh address exists. */
+  queryTimeouts(): Promise<Timeouts>;
   openHome(context: StorageContext): StoragePart<HomeStatus>;
   openDirectories(context: StorageContext): StoragePart<DirectoriesStatus>;
   readonly clock: Clock;
@@ -63,6 +63,7 @@ class Agent {
   readonly #resources = new DisposableStack();
   #desired: StorageNodeSpec | undefined;
   #ceph: CephParts | undefined;
+  #timeouts = Timeouts.DEFAULT;
   /** What is reported until the first probe of the mount. */
   #waiting: StorageNodeStatus["mount"] = { state: "Starting" };
   #written = { text: "", at: 0 };
@@ -79,6 +80,7 @@ class Agent {
       mount: () => this.#mount(),
       adminRoot: () => this.#ceph?.adminRoot(),
       changed: distinct(this.#changed.trigger, inputs),
+      timeouts: () => this.#timeouts,
       probe: host.probe,
       clock,
       logger,
@@ -176,14 +178,14 @@ class Agent {
       return;
     }
     this.#waiting = { state };
-    const patience = await this.#options.patience();
+    const timeouts = (this.#timeouts = await this.#options.queryTimeouts());
     const beforeUnmount = async (): Promise<void> => {
       for (const part of [this.#directories, this.#home])
         await part.beforeUnmount?.().catch((error: unknown) => {
           logger.warn("cannot release the bind mounts", { error: describeError(error) });
         });
     };
-    const node = { desired: () => this.#desired ?? desired, roots, layout, patience, host, clock, logger };
+    const node = { desired: () => this.#desired ?? desired, roots, layout, timeouts, host, clock, logger };
     const changed = this.#changed.trigger;
     const ceph = (this.#ceph = await openCeph(node, { mountPoint, limitBytes, changed, beforeUnmount }));
     this.#resources.use(directoryChanged(layout.cluster)(this.#diskChanged.notify));

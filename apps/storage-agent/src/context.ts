@@ -1,7 +1,7 @@
 /** What the parts of storage-agent share. The functions of the context read from memory and never block. */
 import type { StorageNodeSpec, StorageNodeStatus } from "@cluster-os/api";
 import type { Trigger } from "@cluster-os/reconcile";
-import type { Clock, Logger } from "@cluster-os/std";
+import type { Clock, Logger, Timeouts } from "@cluster-os/std";
 import type { Probe } from "./host.ts";
 
 export interface MountView {
@@ -20,6 +20,8 @@ export interface StorageContext {
   adminRoot(): string | undefined;
   /** Fires when the result of one of the functions above changes. */
   readonly changed: Trigger;
+  /** Unscaled until the node has its desired state and its mesh address. */
+  timeouts(): Timeouts;
   readonly probe: Probe;
   readonly clock: Clock;
   readonly logger: Logger;

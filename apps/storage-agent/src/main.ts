@@ -1,6 +1,7 @@
 /** storage-agent: runs Ceph's daemons and mounts the shared file system. systemd unit cluster-os-storage. */
 import { STORAGE_MOUNT_POINT, STORAGE_STATE_DIRECTORY, storageBytes } from "@cluster-os/api";
 import { LocalApiClient } from "@cluster-os/api/drivers";
+import { Timeouts } from "@cluster-os/std";
 import {
   checkStateDirectory,
   createLogger,
@@ -15,7 +16,7 @@ import { systemHost } from "./drivers/host.ts";
 import { openHome } from "./home/index.ts";
 
 /** Ceph's timeouts are tens of seconds already, so they are not stretched as far as others. */
-const MAX_PATIENCE = 5;
+const MAX_TIMEOUT_SCALE = 5;
 
 const logger = createLogger({ level: process.env["CLUSTER_OS_LOG_LEVEL"] ?? "info" });
 
@@ -29,9 +30,9 @@ if (limit !== undefined && limitBytes === undefined) {
 }
 
 /** Storage must start even if bootstrap does not respond. */
-async function patience(): Promise<number> {
+async function queryTimeouts(): Promise<Timeouts> {
   const status = await new LocalApiClient({ timeoutMs: 20_000 }).status().catch(() => undefined);
-  return Math.min(MAX_PATIENCE, Math.max(1, status?.patience ?? 1));
+  return new Timeouts(Math.min(MAX_TIMEOUT_SCALE, Math.max(1, status?.patience ?? 1)));
 }
 
 const stopping = new AbortController();
@@ -45,7 +46,7 @@ await runAgent(
     mountPoint: STORAGE_MOUNT_POINT,
     limitBytes,
     host: systemHost,
-    patience,
+    queryTimeouts,
     openHome,
     openDirectories,
     clock: systemClock,

@@ -15,7 +15,7 @@ import {
 } from "@cluster-os/api";
 import { KubeClient, resourceOf, resourceOfDefinition, RESOURCES, type AnyObject } from "@cluster-os/kube";
 import { KubeMetrics } from "@cluster-os/kube/metrics";
-import { describeError, seededRng, silentLogger } from "@cluster-os/std";
+import { describeError, seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
 import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
@@ -110,7 +110,6 @@ describe("users' access to Kubernetes, on a real API server", function () {
       metrics: new KubeMetrics(),
       identity: "test",
       listen: { port: 0, host: "127.0.0.1" },
-      patience: 10,
       onLost: () => undefined,
       clock: systemClock,
       rng: seededRng(5),
@@ -140,7 +139,7 @@ describe("users' access to Kubernetes, on a real API server", function () {
     }
     api = started;
     admin = new KubeClient(await connectAs(api, "admin", "system:masters"));
-    operator = new KubeClient(await connectAs(api, WORKSPACE_OPERATOR_USER));
+    operator = new KubeClient(await connectAs(api, WORKSPACE_OPERATOR_USER), { timeouts: new Timeouts(10) });
     ada = new KubeClient(await connectAs(api, subjectOf("ada")));
     for (const role of ["view", "edit"]) await aggregate(role);
     await admin.create(RESOURCES.namespace, namespace(USER_IDENTITIES_NAMESPACE));

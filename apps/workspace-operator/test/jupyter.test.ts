@@ -1,4 +1,5 @@
 import { clusterNodeObject, type ClusterNodeObject } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { operatorDeployment, placeOperator } from "../src/jupyter/deployment.ts";
 
@@ -35,7 +36,7 @@ describe("the Deployment of jupyterhub-operator", () => {
 
   it("is probed less often and with longer timeouts on slow nodes", () => {
     const probe = "spec.template.spec.containers[0].livenessProbe";
-    expect(operatorDeployment({ image: NEW, replicas: 1 }, 2.5)).to.nested.include({
+    expect(operatorDeployment({ image: NEW, replicas: 1 }, new Timeouts(2.5))).to.nested.include({
       [`${probe}.periodSeconds`]: 75,
       "spec.template.spec.tolerations[1].tolerationSeconds": 75,
       [`${probe}.timeoutSeconds`]: 13,

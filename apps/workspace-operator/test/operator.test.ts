@@ -9,7 +9,7 @@ import {
 } from "@cluster-os/api";
 import { KubeClient } from "@cluster-os/kube";
 import { KubeMetrics } from "@cluster-os/kube/metrics";
-import { silentLogger, type LogFields, type Logger } from "@cluster-os/std";
+import { silentLogger, Timeouts, type LogFields, type Logger } from "@cluster-os/std";
 import { systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer, KubectlOptions } from "@cluster-os/tools/api-server";
 import { asAgent, connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
@@ -35,7 +35,7 @@ describe("workspace-operator with the chart's permissions, on a real API server"
       return this.skip();
     }
     api = started;
-    client = new KubeClient(await connectAs(api, WORKSPACE_OPERATOR_USER));
+    client = new KubeClient(await connectAs(api, WORKSPACE_OPERATOR_USER), { timeouts: new Timeouts(4) });
     const record = (message: string, fields?: LogFields) =>
       void logged.push(`${message} ${JSON.stringify(fields)}`);
     const logger: Logger = { ...silentLogger, warn: record, error: record, child: () => logger };
@@ -44,7 +44,6 @@ describe("workspace-operator with the chart's permissions, on a real API server"
       metrics: new KubeMetrics(),
       identity: "test",
       listen: { port: 0, host: "127.0.0.1" },
-      patience: 4,
       onLost: (error) => record(error.message),
       clock: systemClock,
       rng: systemRng,

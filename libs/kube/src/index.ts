@@ -11,7 +11,7 @@ export * from "./leader/elector.ts";
 export {
   ELECTION_TIMES,
   OPERATOR_ELECTION_TIMES,
-  patientElection,
+  scaledElection,
   type ElectionTimes,
 } from "./leader/plan.ts";
 export * from "./manager/manager.ts";
@@ -22,3 +22,4 @@ export * from "./write/applied.ts";
 export * from "./write/condition.ts";
 export * from "./write/event-recorder.ts";
 export * from "./write/metadata.ts";
+export * from "./deprecated.ts";

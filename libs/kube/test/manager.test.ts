@@ -143,6 +143,7 @@ describe("manager", () => {
     start(undefined, true);
     await until("readiness", async () => (await get("/readyz").catch(() => ({ status: 0 }))).status === 200);
     expect((await get("/metrics")).text).not.to.contain('resource="configmaps"');
+    expect((await get("/metrics")).text).to.contain('leader_election_master_status{name="l"} 0');
     fake.world.mergePatch("leases", "n/l", { spec: { holderIdentity: "" } });
     await until("a reconcile", () => steps.length > 0);
     expect([steps, holder(), manager.missing()]).to.deep.equal([["n/a"], "me", []]);

@@ -1,7 +1,8 @@
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { operatorSettings, operatorUsage } from "../src/manager/operator-settings.ts";
 
-const DEFAULTS = { port: 8080, logLevel: "info", patience: 1, candidate: "some-operator" };
+const DEFAULTS = { port: 8080, logLevel: "info", timeouts: Timeouts.DEFAULT, candidate: "some-operator" };
 
 describe("operatorSettings", () => {
   const valid: readonly {
@@ -14,7 +15,7 @@ describe("operatorSettings", () => {
     {
       name: "a pod on a slow node",
       environment: { POD_NAME: "some-operator-7c9", NODE_NAME: "n-a", CLUSTER_OS_PATIENCE: "2.5" },
-      expected: { ...DEFAULTS, patience: 2.5, candidate: "some-operator-7c9", node: "n-a" },
+      expected: { ...DEFAULTS, timeouts: new Timeouts(2.5), candidate: "some-operator-7c9", node: "n-a" },
     },
     {
       name: "outside a cluster, on a free port",

@@ -1,4 +1,4 @@
-import { seededRng, silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { Informer, KubeClient, RESOURCES } from "../src/index.ts";
@@ -8,9 +8,9 @@ const until = (what: string, isTrue: () => boolean) =>
   waitFor(isTrue, { what, timeoutMs: 10_000, everyMs: 5 });
 
 describe("the informers of one client", () => {
-  async function start(stack: AsyncDisposableStack, patience = 1) {
+  async function start(stack: AsyncDisposableStack, timeouts = Timeouts.DEFAULT) {
     const fake = stack.use(await FakeApiServer.start([RESOURCES.configMap]));
-    const client = stack.use(new KubeClient(fake.connection, { patience }));
+    const client = stack.use(new KubeClient(fake.connection, { timeouts }));
     const watch = client.watch.bind(client);
     const seconds: number[] = [];
     client.watch = (resource, options) => {
@@ -41,7 +41,7 @@ describe("the informers of one client", () => {
 
   it("all reconnect when the probe times out", async () => {
     await using stack = new AsyncDisposableStack();
-    const { fake, informers } = await start(stack, 0.06);
+    const { fake, informers } = await start(stack, new Timeouts(0.06));
     fake.breakWatches({ kind: "silence" });
     const metadata = { name: "a", namespace: "default" };
     fake.world.create("configmaps", { apiVersion: "v1", kind: "ConfigMap", metadata });

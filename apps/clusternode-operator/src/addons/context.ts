@@ -7,7 +7,7 @@ import type {
   KubeObject,
   Node,
 } from "@cluster-os/kube";
-import type { Clock } from "@cluster-os/std";
+import type { Clock, Timeouts } from "@cluster-os/std";
 
 export interface Configuration extends ClusterConfigurationObject {
   readonly spec?: Partial<ClusterConfigurationSpec>;
@@ -20,7 +20,7 @@ export interface AddonContext {
   readonly nodes: () => readonly Node[];
   readonly configuration: () => Configuration | undefined;
   readonly clock: Clock;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly nowIso: () => string;
   /** The controller runs after each change of these objects, of the nodes and of the configuration. */
   readonly watch: <T extends KubeObject>(

@@ -1,9 +1,8 @@
 import { CLUSTER_CONFIGURATION_NAME } from "@cluster-os/api";
-import { feed, Informer, type Manager, type Node, type Predicate } from "@cluster-os/kube";
-import type { OperatorContext } from "@cluster-os/kube/operator";
+import { feed, type Informer, type Node, type Predicate } from "@cluster-os/kube";
+import type { ControllerContext } from "@cluster-os/kube/operator";
 import { again, DONE } from "@cluster-os/reconcile";
-import { Controller } from "@cluster-os/reconcile/drivers";
-import type { AddonContext } from "./context.ts";
+import type { Controller } from "@cluster-os/reconcile/drivers";
 import { loadBalancers } from "./load-balancers.ts";
 import { metricsApi } from "./metrics-api.ts";
 import { metricsStart } from "./metrics-start.ts";
@@ -21,53 +20,32 @@ const CONTROLLERS = {
 /** Each controller decides for the whole cluster at once. */
 const ONE_KEY = { map: (): readonly string[] => [CLUSTER_CONFIGURATION_NAME] };
 
-export interface AddonOptions extends OperatorContext, Pick<AddonContext, "events"> {
-  readonly nodes: Informer<Node>;
-  readonly isRelevant: Predicate<Node>;
-  readonly inactivityMs?: number;
-}
-
-export function addAddonControllers(manager: Manager, options: AddonOptions): void {
-  const { client, events, nodes, metrics, clock, rng, logger, inactivityMs, patience = 1 } = options;
-  const watching = {
-    client,
-    clock,
-    rng,
-    logger,
-    metrics: metrics.informers,
-    ...(inactivityMs !== undefined && { inactivityMs }),
-  };
-  const configurations = new Informer({ ...watching, resource: CONFIGURATIONS });
-  manager.addInformer(configurations);
+export function addAddonControllers(
+  context: ControllerContext,
+  nodes: Informer<Node>,
+  isRelevant: Predicate<Node>,
+): void {
+  const { client, events, clock, timeouts, watch } = context;
+  const configurations = watch(CONFIGURATIONS);
   for (const [name, create] of Object.entries(CONTROLLERS)) {
-    const controller: Controller = new Controller({
-      name,
-      reconcile: (_key, signal) =>
-        reconcile(signal).then((ms) => (typeof ms === "number" ? again(ms) : DONE)),
-      concurrency: 1,
-      timeoutMs: 30_000 * patience,
-      clock,
-      rng,
-      logger,
-      metrics: metrics.ofController(name),
-    });
+    const controller: Controller = context.addController(name, (_key, signal) =>
+      reconcile(signal).then((ms) => (typeof ms === "number" ? again(ms) : DONE)),
+    );
     const reconcile = create({
       client,
       events,
       clock,
-      patience,
+      timeouts,
       nodes: () => nodes.store.list(),
       configuration: () => configurations.store.get(CLUSTER_CONFIGURATION_NAME),
       nowIso: () => new Date(clock.wallTime()).toISOString().replace(/\.\d+Z$/, "Z"),
-      watch: (what) => {
-        const informer = new Informer({ ...watching, ...what });
-        manager.addInformer(informer);
+      watch: ({ resource, ...options }) => {
+        const informer = watch(resource, options);
         feed(informer, controller, ONE_KEY);
         return informer.store;
       },
     });
     feed(configurations, controller, ONE_KEY);
-    feed(nodes, controller, { ...ONE_KEY, when: options.isRelevant });
-    manager.addController(controller);
+    feed(nodes, controller, { ...ONE_KEY, when: isRelevant });
   }
 }

@@ -13,7 +13,7 @@ const HUB_MS = 120_000;
  * Starts metrics-server after what users need first. The chart installs its Deployment paused, so that it does not compete
  * for the CPU of a slow node. During an upgrade, its old pod runs until then.
  */
-export const metricsStart: AddonController = ({ client, nodes, watch, clock, patience }) => {
+export const metricsStart: AddonController = ({ client, nodes, watch, clock, timeouts }) => {
   const deployment = (namespace: string, name: string) =>
     watch({
       resource: RESOURCES.deployment,
@@ -28,7 +28,7 @@ export const metricsStart: AddonController = ({ client, nodes, watch, clock, pat
     if (pausedAt === undefined) return undefined;
     const { readyReplicas = 0 } = (hubs.list()[0]?.["status"] ?? {}) as { readyReplicas?: number };
     const hasJupyter = nodes().some(({ metadata }) => metadata.labels?.[JUPYTER_LABEL] !== undefined);
-    const leftMs = pausedAt + (hasJupyter ? HUB_MS : OPERATORS_MS) * patience - clock.now();
+    const leftMs = pausedAt + timeouts.ms(hasJupyter ? HUB_MS : OPERATORS_MS) - clock.now();
     if (readyReplicas === 0 && leftMs > 0) return leftMs;
     await client.patch(RESOURCES.deployment, METRICS_SERVER, { spec: { paused: false } }, { signal });
     return undefined;

@@ -1,6 +1,7 @@
 /** What the status screen knows about its node. Its only secret is the setup code. */
 import type { ClusterOverview, JupyterConsole, NodeStatus } from "@cluster-os/api";
 import type { ConfigProblem } from "@cluster-os/config";
+import type { Timeouts } from "@cluster-os/std";
 
 /** A physical network card. */
 export interface Nic {
@@ -45,5 +46,5 @@ export interface Facts {
   /** Absent while the cluster has no JupyterHub. */
   readonly jupyter?: JupyterConsole;
   readonly overview?: ClusterOverview;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
 }

@@ -33,6 +33,6 @@ for (;;) {
   if (changes.length > 0) await writeToSerialConsoles(root, changes);
   previous = report;
   await delay(
-    Math.min((report.isSettled ? POLL_MS.settled : POLL_MS.changing) * facts.patience, POLL_MS.max),
+    Math.min(facts.timeouts.ms(report.isSettled ? POLL_MS.settled : POLL_MS.changing), POLL_MS.max),
   );
 }

@@ -1,4 +1,5 @@
 /** Explains the state of a node's network in plain words. */
+import { Timeouts } from "@cluster-os/std";
 import type { Nic, Facts, WifiFailure } from "./facts.ts";
 
 /** An interface's addresses without the link-local ones, IPv4 first. */
@@ -12,12 +13,12 @@ export function routableAddresses({ addresses }: Nic): readonly string[] {
 const CARDS_UP_S = 60;
 /** Seconds that a card needs from then on to negotiate a link and get an address. */
 const ADDRESS_S = 20;
-const MAX_PATIENCE = 5;
+const MAX_TIMEOUT_SCALE = 5;
 
 /** Both times are seconds since boot. `upAt` is when a card was first seen switched on. */
-export function isNetworkStarting(uptime: number, upAt: number | undefined, patience: number): boolean {
-  const scale = Math.min(patience, MAX_PATIENCE);
-  return uptime < Math.min(upAt ?? Infinity, CARDS_UP_S * scale) + ADDRESS_S * scale;
+export function isNetworkStarting(uptime: number, upAt: number | undefined, timeouts: Timeouts): boolean {
+  const capped = new Timeouts(Math.min(timeouts.scale, MAX_TIMEOUT_SCALE));
+  return uptime < Math.min(upAt ?? Infinity, capped.seconds(CARDS_UP_S)) + capped.seconds(ADDRESS_S);
 }
 
 /** Returns nothing while any card has an address. */

@@ -17,7 +17,7 @@ import {
   type ConfigProblem,
 } from "@cluster-os/config";
 import { LocalApiClient, LocalApiError } from "@cluster-os/api/drivers";
-import { describeError } from "@cluster-os/std";
+import { describeError, Timeouts } from "@cluster-os/std";
 import { readFileIfExists, systemClock } from "@cluster-os/std/drivers";
 import { parseInstalledConfig } from "../setup/config.ts";
 import type { Bootstrap, Nic, Facts, WifiFailure } from "./facts.ts";
@@ -48,7 +48,8 @@ export class Observer {
 
   async observe(): Promise<Facts> {
     await this.#readConfig();
-    const { patience = 1, wifi } = this.#config;
+    const { wifi } = this.#config;
+    const timeouts = new Timeouts(this.#config.patience);
     const cards = this.#cards();
     const isOffline = cards.some(({ isWifi }) => isWifi) && !cards.some(({ hasLink }) => hasLink);
     const files: NodeFiles = {
@@ -59,9 +60,9 @@ export class Observer {
     const overview = parseOverview(this.#read(OVERVIEW_PATH), systemClock.wallTime());
     return {
       hostName: this.#read("proc/sys/kernel/hostname"),
-      bootstrap: await this.#bootstrap(patience),
+      bootstrap: await this.#bootstrap(timeouts),
       cards,
-      isNetworkStarting: this.#isNetworkStarting(cards, patience),
+      isNetworkStarting: this.#isNetworkStarting(cards, timeouts),
       ...(wifi && { wifi: { ssid: wifi.ssid, ...(isOffline && { failure: await this.#wifiFailure() }) } }),
       clusterNode: readClusterNode(files),
       ...(sharedHome && { sharedHome }),
@@ -70,7 +71,7 @@ export class Observer {
       isRescueShellOpen: await this.#rescueShell.isOpen(),
       ...this.#jupyter(),
       ...(overview && { overview }),
-      patience,
+      timeouts,
     };
   }
 
@@ -96,9 +97,9 @@ export class Observer {
     }
   }
 
-  async #bootstrap(patience: number): Promise<Bootstrap> {
+  async #bootstrap(timeouts: Timeouts): Promise<Bootstrap> {
     try {
-      const client = new LocalApiClient({ socketPath: join(this.#root, LOCAL_API_SOCKET), patience });
+      const client = new LocalApiClient({ socketPath: join(this.#root, LOCAL_API_SOCKET), timeouts });
       return { state: "running", status: await client.status() };
     } catch (error) {
       if (!(error instanceof LocalApiError) || error.reason !== "not-running") return { state: "silent" };
@@ -128,12 +129,12 @@ export class Observer {
     });
   }
 
-  #isNetworkStarting(cards: readonly Nic[], patience: number): boolean {
+  #isNetworkStarting(cards: readonly Nic[], timeouts: Timeouts): boolean {
     const uptime = Number.parseFloat(this.#read("proc/uptime"));
     if (Number.isNaN(uptime)) return false;
     if (cards.some(({ name }) => (Number(this.#read(`sys/class/net/${name}/flags`)) & IFF_UP) !== 0))
       this.#cardUpAt ??= uptime;
-    return isNetworkStarting(uptime, this.#cardUpAt, patience);
+    return isNetworkStarting(uptime, this.#cardUpAt, timeouts);
   }
 
   async #wifiFailure(): Promise<WifiFailure> {

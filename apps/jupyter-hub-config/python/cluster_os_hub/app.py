@@ -24,7 +24,7 @@ from .lock import hold_lock
 from .pages import ADMINISTRATORS
 from .progress_api import PROGRESS_ROUTES, ProgressHandler
 from .spawner import START_SECONDS, ClusterSpawner
-from .web_client import PATIENCE
+from .web_client import TIMEOUT_SCALE
 
 OPERATOR = "cluster-os-operator"
 CULLER = "idle-culler"
@@ -77,7 +77,7 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     # ClusterSpawner times out first, and reports the reason.
     c.Spawner.start_timeout = START_SECONDS + 60
     # After a restart, the hub stops every server that does not respond within this time.
-    c.Spawner.http_timeout = round(120 * PATIENCE)
+    c.Spawner.http_timeout = round(120 * TIMEOUT_SCALE)
     c.Spawner.poll_interval = 10
 
     _add_services(c, cluster, environ)
@@ -128,11 +128,11 @@ def wait_for_proxy(api_url: str) -> None:
     url = urlsplit(api_url)
     while True:
         try:
-            socket.create_connection((url.hostname, url.port or 80), timeout=3 * PATIENCE).close()
+            socket.create_connection((url.hostname, url.port or 80), timeout=3 * TIMEOUT_SCALE).close()
             return
         except OSError as error:
             print(f"Waiting for the proxy at {api_url}: {error}", file=sys.stderr)
-            time.sleep(PATIENCE)
+            time.sleep(TIMEOUT_SCALE)
 
 
 def run(runtime: Runtime) -> None:

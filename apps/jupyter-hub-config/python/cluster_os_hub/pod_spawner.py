@@ -15,12 +15,12 @@ from kubespawner.slugs import safe_slug
 from .backend import Launch, Progress, SpawnFailure
 from .cluster import Cluster
 from .pod_settings import PORT, account_annotations, pod_settings
-from .web_client import PATIENCE, Unavailable
+from .web_client import TIMEOUT_SCALE, Unavailable
 
 #: The admission policy learns a new user's UID a moment after the hub does.
-ADMISSION_SECONDS = 10 * PATIENCE
+ADMISSION_SECONDS = 10 * TIMEOUT_SCALE
 #: A pod that was just stopped may still hold the room that this one needs.
-SCHEDULING_SECONDS = 20 * PATIENCE
+SCHEDULING_SECONDS = 20 * TIMEOUT_SCALE
 IMAGE_ERRORS = ("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull")
 
 
@@ -144,7 +144,7 @@ def pod_progress(pod: Any, age_seconds: float) -> Progress:
 async def _call(request: Awaitable[Any]) -> Any:
     """Raises ApiException only for a definite rejection."""
     try:
-        return await asyncio.wait_for(request, 10 * PATIENCE)
+        return await asyncio.wait_for(request, 10 * TIMEOUT_SCALE)
     except (ClientError, OSError) as error:
         raise Unavailable(str(error) or "no answer") from None
     except ApiException as error:

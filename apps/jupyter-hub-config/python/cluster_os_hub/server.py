@@ -21,10 +21,10 @@ from typing import Any
 
 JOB_LOG = ".jupyter/slurm-server.log"
 #: The hub's timeout multiplier.
-PATIENCE = float(os.environ.get("CLUSTER_OS_PATIENCE", "1"))
+TIMEOUT_SCALE = float(os.environ.get("CLUSTER_OS_PATIENCE", "1"))
 #: A new user's home appears a few seconds after the account.
-HOME_SECONDS = 60 * PATIENCE
-REPORT_SECONDS = 300 * PATIENCE
+HOME_SECONDS = 60 * TIMEOUT_SCALE
+REPORT_SECONDS = 300 * TIMEOUT_SCALE
 WATCH_SECONDS = 30
 
 
@@ -85,7 +85,7 @@ def ask_hub(path: str, body: object = None) -> tuple[int, Any]:
     )
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with opener.open(request, timeout=30 * PATIENCE) as answer:
+        with opener.open(request, timeout=30 * TIMEOUT_SCALE) as answer:
             return answer.status, json.load(answer)
     except urllib.error.HTTPError as error:
         return error.code, None
@@ -188,7 +188,7 @@ def main() -> None:
         "--ServerApp.port_retries=0",
         # Every user of a node could read a kernel's output from a TCP port on loopback.
         "--KernelManager.transport=ipc",
-        f"--MappingKernelManager.kernel_info_timeout={60 * PATIENCE}",
+        f"--MappingKernelManager.kernel_info_timeout={60 * TIMEOUT_SCALE}",
         f"--ServerApp.terminado_settings={ {'shell_command': terminal_command(in_job)}!r}",
         # The tree is read-only, and many clusters have no route to the internet.
         "--LabApp.extension_manager=readonly",

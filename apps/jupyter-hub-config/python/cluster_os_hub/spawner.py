@@ -14,16 +14,16 @@ from .config import TRIAL_SERVER, Profile
 from .pod_spawner import PodSpawner
 from .profiles import chosen_profile, profile_form
 from .slurm_spawner import SlurmSpawner
-from .web_client import PATIENCE, Unavailable, request
+from .web_client import TIMEOUT_SCALE, Unavailable, request
 
 #: How long a server may take to start, mostly in SLURM's queue or pulling an image.
-START_SECONDS = round(max(3600, 900 * PATIENCE))
-TRIAL_SECONDS = round(300 * PATIENCE)
+START_SECONDS = round(max(3600, 900 * TIMEOUT_SCALE))
+TRIAL_SECONDS = round(300 * TIMEOUT_SCALE)
 #: How long the server may take to answer once its pod or job runs.
-ANSWER_SECONDS = 300 * PATIENCE
+ANSWER_SECONDS = 300 * TIMEOUT_SCALE
 #: How long a start waits for a service that does not answer. A failover takes less.
-OUTAGE_SECONDS = 180 * PATIENCE
-ACCOUNT_SECONDS = 60 * PATIENCE
+OUTAGE_SECONDS = 180 * TIMEOUT_SCALE
+ACCOUNT_SECONDS = 60 * TIMEOUT_SCALE
 
 #: The event loop holds only weak references to tasks.
 _removals: set[asyncio.Task[None]] = set()
@@ -31,7 +31,7 @@ _removals: set[asyncio.Task[None]] = set()
 
 def pause_seconds(waited_seconds: float) -> float:
     """Checks of a slow start become rarer, because they take CPU time from it."""
-    return min(PATIENCE, max(0.1, waited_seconds / 20))
+    return min(TIMEOUT_SCALE, max(0.1, waited_seconds / 20))
 
 
 class ClusterSpawner(Spawner):
@@ -90,7 +90,7 @@ class ClusterSpawner(Spawner):
             "JUPYTERHUB_ROOT_DIR": home,
             "JUPYTER_PATH": str(self.cluster.runtime.environments / "jupyter"),
             "NOTEBOOK_CPUS": str(profile.cpus),
-            "CLUSTER_OS_PATIENCE": str(PATIENCE),
+            "CLUSTER_OS_PATIENCE": str(TIMEOUT_SCALE),
         }
         launch = Launch(profile, uid, home, environment)
         self.load_state({"spawner": profile.spawner})

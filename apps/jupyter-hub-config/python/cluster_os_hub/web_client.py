@@ -11,7 +11,7 @@ from tornado.httpclient import HTTPClientError
 from tornado.simple_httpclient import SimpleAsyncHTTPClient
 
 #: Multiplies timeouts on slow hardware, as in the operators.
-PATIENCE = max(1.0, float(os.environ.get("CLUSTER_OS_PATIENCE", "1")))
+TIMEOUT_SCALE = max(1.0, float(os.environ.get("CLUSTER_OS_PATIENCE", "1")))
 
 
 class Unavailable(Exception):
@@ -43,8 +43,8 @@ async def request(
                 method=method,
                 headers={**headers, **({} if body is None else {"Content-Type": "application/json"})},
                 body=None if body is None else json.dumps(body),
-                connect_timeout=min(timeout, 3) * PATIENCE,
-                request_timeout=timeout * PATIENCE,
+                connect_timeout=min(timeout, 3) * TIMEOUT_SCALE,
+                request_timeout=timeout * TIMEOUT_SCALE,
                 follow_redirects=False,
                 raise_error=False,
             )

@@ -17,11 +17,11 @@ interface TokenReview {
 
 /** Accepts only the hub's service account, with a token that was issued for this service. */
 export class CallerCheck {
-  readonly #client: Pick<KubeClient, "request" | "patience">;
+  readonly #client: Pick<KubeClient, "request" | "timeouts">;
   readonly #clock: Clock;
   #accepted: { readonly digest: string; readonly until: Instant } | undefined;
 
-  constructor(client: Pick<KubeClient, "request" | "patience">, clock: Clock) {
+  constructor(client: Pick<KubeClient, "request" | "timeouts">, clock: Clock) {
     this.#client = client;
     this.#clock = clock;
   }
@@ -43,7 +43,7 @@ export class CallerCheck {
     const { status } = await this.#client.request<TokenReview>(
       "review a token",
       { method: "POST", path: `/apis/${apiVersion}/tokenreviews`, body },
-      { timeoutMs: 10_000 * this.#client.patience },
+      { timeoutMs: this.#client.timeouts.ms(10_000) },
     );
     const isHub =
       status?.authenticated === true &&

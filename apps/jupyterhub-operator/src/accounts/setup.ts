@@ -104,8 +104,8 @@ export class Setup {
     });
     const waiting = {
       what: "the UID",
-      timeoutMs: UID_WAIT_MS * store.patience,
-      everyMs: 250 * store.patience,
+      timeoutMs: store.timeouts.ms(UID_WAIT_MS),
+      everyMs: store.timeouts.ms(250),
     };
     return waitFor(() => store.enabledUser(name), waiting).catch(() => {
       throw new Refusal(503, `${name} was created, but has no account yet. Log in in a minute.`);

@@ -12,6 +12,7 @@ import {
   type SecretData,
 } from "@cluster-os/api";
 import { resourceOfDefinition, RESOURCES, when, type KubeClient, type Secret } from "@cluster-os/kube";
+import type { Timeouts } from "@cluster-os/std";
 import { Refusal } from "./refusal.ts";
 
 const USERS = resourceOfDefinition<ClusterUserObject>(ClusterUser);
@@ -25,12 +26,11 @@ export class AccountStore {
 
   constructor(client: KubeClient) {
     this.#client = client;
-    this.#call = { timeoutMs: CALL_TIMEOUT_MS * client.patience };
+    this.#call = { timeoutMs: client.timeouts.ms(CALL_TIMEOUT_MS) };
   }
 
-  /** The timeout multiplier. */
-  get patience(): number {
-    return this.#client.patience;
+  get timeouts(): Timeouts {
+    return this.#client.timeouts;
   }
 
   async users(): Promise<readonly ClusterUserObject[]> {

@@ -46,11 +46,11 @@ interface Call {
 }
 
 export class HubApi {
-  readonly #context: Pick<JupyterContext, "client" | "patience">;
+  readonly #context: Pick<JupyterContext, "client" | "timeouts">;
   readonly #url: string;
   #token: string | undefined;
 
-  constructor(context: Pick<JupyterContext, "client" | "patience">, url: string) {
+  constructor(context: Pick<JupyterContext, "client" | "timeouts">, url: string) {
     this.#context = context;
     this.#url = url;
   }
@@ -96,8 +96,13 @@ export class HubApi {
       return trials.length === 0;
     };
     if (await areStopped()) return;
-    const timeoutMs = STOP_TIMEOUT_MS * this.#context.patience;
-    await waitFor(areStopped, { what: "the trial server to stop", timeoutMs, everyMs: 1000, signal });
+    const { timeouts } = this.#context;
+    await waitFor(areStopped, {
+      what: "the trial server to stop",
+      timeoutMs: timeouts.ms(STOP_TIMEOUT_MS),
+      everyMs: timeouts.ms(1000),
+      signal,
+    });
   }
 
   async #call(method: string, path: string, signal: AbortSignal, call: Call = {}): Promise<string> {
@@ -108,7 +113,7 @@ export class HubApi {
       headers: { authorization: `token ${this.#token}` },
       ...(body && { body: JSON.stringify(body) }),
       redirect: "error",
-      signal: AbortSignal.any([signal, AbortSignal.timeout(Math.ceil(timeoutMs * this.#context.patience))]),
+      signal: this.#context.timeouts.signal(timeoutMs, signal),
     });
     const text = await response.text();
     if (response.ok || tolerate.includes(response.status)) return text;

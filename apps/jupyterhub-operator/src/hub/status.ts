@@ -78,7 +78,7 @@ export function addStatusController(context: JupyterContext, { hub, pods, frontD
       frontDoor: doorConditions.find(({ type }) => type === FRONT_DOOR_READY_CONDITION),
     });
     await writeStatus(context, object, { owner: "status", fields: { servers }, findings: [ready] }, signal);
-    return again(apiProblem === undefined ? POLL_MS : RETRY_MS * context.patience);
+    return again(apiProblem === undefined ? POLL_MS : context.timeouts.ms(RETRY_MS));
   });
   feed(context.jupyterHubs, controller);
   feed(pods, controller, THE_HUB);

@@ -17,7 +17,7 @@ export function addTrialController(context: JupyterContext, api: HubApi): void {
   const controller = context.addController(
     "trials",
     (spawner, signal) => reconcile(context, api, spawner as JupyterSpawner, signal),
-    2 * SPAWN_TIMEOUT_MS,
+    { timeoutMs: 2 * SPAWN_TIMEOUT_MS },
   );
   const map = (): readonly string[] => JUPYTER_SPAWNERS;
   feed(context.jupyterHubs, controller, { map });

@@ -71,11 +71,9 @@ export function addReleaseController(context: JupyterContext, parts: ReleasePart
   const reconciler = new ReleaseReconciler(context, parts);
   // Helm waits once for the upgrade and once for its rollback.
   const timeoutMs = 2 * INSTALL_TIMEOUT_MS + 120_000;
-  const controller = context.addController(
-    "release",
-    (_key, signal) => reconciler.reconcile(signal),
+  const controller = context.addController("release", (_key, signal) => reconciler.reconcile(signal), {
     timeoutMs,
-  );
+  });
   feed(context.jupyterHubs, controller, {
     when: anyOf(generationChanged, annotationsChanged, deletionStarted),
   });
@@ -157,7 +155,7 @@ class ReleaseReconciler {
     if (!parsed.success)
       return parsed.error.issues.map(({ path, message }) => `spec.${path.join(".")}: ${message}`).join("; ");
     const { installation } = this.#parts;
-    const values = chartValues(parsed.data, installation, this.#context.patience, this.#addressPlan);
+    const values = chartValues(parsed.data, installation, this.#context.timeouts, this.#addressPlan);
     const redeploy = metadata.annotations?.[JUPYTERHUB_REDEPLOY_ANNOTATION];
     return { values, digest: releaseDigest(values, installation.chartDigest, redeploy) };
   }
@@ -174,7 +172,7 @@ class ReleaseReconciler {
     history: readonly Revision[],
     signal: AbortSignal,
   ): Promise<Outcome> {
-    const { clock, events, jupyterHubs, patience } = this.#context;
+    const { clock, events, jupyterHubs, timeouts } = this.#context;
     const usualMs = lastWorking(history) ? RELEASE_TIMEOUT_MS : INSTALL_TIMEOUT_MS;
     const { helm, pods, timeoutMs = usualMs } = this.#parts;
     const failures = before.status?.release?.digest === digest ? (before.status.release.failures ?? 0) : 0;
@@ -191,7 +189,7 @@ class ReleaseReconciler {
     };
     const stopWatchingSpec = jupyterHubs.store.onChange(({ object }) => abortIfOutdated(object));
     // Helm reports only a timeout, and its rollback removes the pod that shows the cause.
-    const waitMs = timeoutMs * patience;
+    const waitMs = timeouts.ms(timeoutMs);
     let problem: string | undefined;
     const sampler = setTimeout(() => (problem = podProblem(pods.store.list())), waitMs * 0.95);
     this.#manifest = undefined;

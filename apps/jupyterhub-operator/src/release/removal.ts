@@ -11,7 +11,7 @@ const STOP_TIMEOUT_MS = 60_000;
 
 /** Stops the servers and uninstalls the release. Homes, the database, the Secret hub and the namespace stay. */
 export async function removeRelease(
-  { client, logger, patience }: JupyterContext,
+  { client, logger, timeouts }: JupyterContext,
   { helm, hub }: { readonly helm: Helm; readonly hub: HubApi },
   signal: AbortSignal,
 ): Promise<void> {
@@ -23,8 +23,13 @@ export async function removeRelease(
   };
   try {
     if (!(await areStopped())) {
-      const timeoutMs = STOP_TIMEOUT_MS * patience;
-      await waitFor(areStopped, { what: "the servers to stop", timeoutMs, everyMs: 2000, signal });
+      const timeoutMs = timeouts.ms(STOP_TIMEOUT_MS);
+      await waitFor(areStopped, {
+        what: "the servers to stop",
+        timeoutMs,
+        everyMs: timeouts.ms(2000),
+        signal,
+      });
     }
   } catch (error) {
     signal.throwIfAborted();

@@ -9,6 +9,7 @@ import {
   type JupyterHubSpec,
 } from "@cluster-os/api";
 import { hubConfig } from "@cluster-os/jupyter-hub-config";
+import type { Timeouts } from "@cluster-os/std";
 import { HUB_URL } from "../hub/api.ts";
 import type { Installation } from "./installation.ts";
 
@@ -18,7 +19,7 @@ export type Values = Readonly<Record<string, unknown>>;
 export function chartValues(
   spec: JupyterHubSpec,
   images: Pick<Installation, "notebookImage" | "operatorImage">,
-  patience: number,
+  timeouts: Timeouts,
   addressPlan?: Values,
 ): Values {
   const { notebookImage, idleTimeoutSeconds, ...config } = hubConfig(spec, {
@@ -43,7 +44,7 @@ export function chartValues(
     singleuser: { image: nameAndTag(notebookImage) },
     cull:
       idleTimeoutSeconds === undefined ? { enabled: false } : { enabled: true, timeout: idleTimeoutSeconds },
-    clusterOs: { patience, config, ...(networks && { networks }) },
+    clusterOs: { patience: timeouts.scale, config, ...(networks && { networks }) },
   };
   return merge(computed, spec.values ?? {});
 }

@@ -20,7 +20,10 @@ export function addTlsController(context: JupyterContext): FrontDoorReporter {
   const controller = context.addController("front-door", async (_key, signal) => {
     await reconciler.reconcile(signal);
     const conditions = reconciler.report?.conditions;
-    return conditions && again(conditions.every(({ status }) => status === "True") ? POLL_MS : RETRY_MS);
+    return (
+      conditions &&
+      again(conditions.every(({ status }) => status === "True") ? POLL_MS : context.timeouts.ms(RETRY_MS))
+    );
   });
   const map = (): readonly string[] => [JUPYTERHUB_NAME];
   feed(context.jupyterHubs, controller, { map });

@@ -8,6 +8,7 @@ import {
   type ClusterNodeObject,
 } from "@cluster-os/api";
 import { KubeClient, microTime, resourceOfDefinition, RESOURCES } from "@cluster-os/kube";
+import { Timeouts } from "@cluster-os/std";
 import type { Credentials } from "../access.ts";
 import type { AgentKube, ObservedNode } from "../kube.ts";
 
@@ -20,19 +21,18 @@ const CALL_TIMEOUT_MS = 4000;
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
 
 export interface OpenOptions {
-  /** The multiplier for timeouts on a slow node. Default 1. */
-  readonly timeoutScale?: number;
+  readonly timeouts?: Timeouts;
   /** The kernel's boot ID. With it, clusternode-operator recognizes a Node status from before a reboot. */
   readonly bootId?: string | undefined;
 }
 
 /** Opens the API with a certificate in memory. */
 export function openKube(credentials: Credentials, options: OpenOptions): AgentKube {
-  const { timeoutScale = 1, bootId } = options;
+  const { timeouts = Timeouts.DEFAULT, bootId } = options;
   const { server, caPem, certificatePem, keyPem, nodeName: name } = credentials;
   const client = new KubeClient(
     { server, ca: caPem, credentials: { cert: certificatePem, key: keyPem } },
-    { timeoutMs: CALL_TIMEOUT_MS * timeoutScale, patience: timeoutScale, userAgent: FIELD_MANAGER },
+    { timeoutMs: timeouts.ms(CALL_TIMEOUT_MS), timeouts, userAgent: FIELD_MANAGER },
   );
   const node = { apiVersion: CLUSTER_NODE_API_VERSION, kind: ClusterNode.kind, metadata: { name } };
   const lease = { name: agentLeaseName(name), namespace: NAMESPACE };
@@ -45,7 +45,7 @@ export function openKube(credentials: Credentials, options: OpenOptions): AgentK
     },
     renewLease: async (wallTimeMs, signal) => {
       const renewTime = microTime(wallTimeMs);
-      const leaseDurationSeconds = Math.ceil(AGENT_LEASE_SECONDS * timeoutScale);
+      const leaseDurationSeconds = timeouts.seconds(AGENT_LEASE_SECONDS);
       const spec = { holderIdentity: agentLeaseHolder(name, bootId), leaseDurationSeconds, renewTime };
       await client.patch(RESOURCES.lease, lease, { spec }, { signal });
     },

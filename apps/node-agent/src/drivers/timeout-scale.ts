@@ -1,26 +1,26 @@
 import { repeat } from "@cluster-os/reconcile/drivers";
 import { LocalApiClient } from "@cluster-os/api/drivers";
-import type { Clock, Logger, Rng } from "@cluster-os/std";
+import { Timeouts, type Clock, type Logger, type Rng } from "@cluster-os/std";
 
 /** The largest value that the config file allows. It applies until the real one is known. */
 const MAX_TIMEOUT_SCALE = 20;
 const EVERY_MS = 2_000;
 
-/** Waits for bootstrap, and returns the node's timeout multiplier. Returns 1 if `signal` is aborted first. */
-export async function queryTimeoutScale(
+/** Waits for bootstrap, and returns the node's timeouts. They are unscaled if `signal` is aborted first. */
+export async function queryTimeouts(
   shared: { readonly clock: Clock; readonly rng: Rng; readonly logger: Logger },
   signal: AbortSignal,
-): Promise<number> {
-  const bootstrap = new LocalApiClient({ patience: MAX_TIMEOUT_SCALE });
+): Promise<Timeouts> {
+  const bootstrap = new LocalApiClient({ timeouts: new Timeouts(MAX_TIMEOUT_SCALE) });
   const known = new AbortController();
-  let timeoutScale = 1;
+  let timeouts = Timeouts.DEFAULT;
   const round = async (until: AbortSignal): Promise<void> => {
-    timeoutScale = (await bootstrap.status(until)).patience ?? 1;
+    timeouts = new Timeouts((await bootstrap.status(until)).patience);
     known.abort();
   };
   await repeat(
     { name: "timeout-scale", everyMs: EVERY_MS, round, ...shared },
     AbortSignal.any([signal, known.signal]),
   );
-  return timeoutScale;
+  return timeouts;
 }

@@ -1,4 +1,5 @@
 import type { Condition, KubernetesState, SlurmNodeStatus } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 import type { MeshReach } from "./mesh.ts";
 
 /** A condition without its times. */
@@ -40,11 +41,12 @@ const RESTART_GRACE_MS = 15_000;
 export function kubernetesCondition(
   state: KubernetesState | undefined,
   kubelet: KubeletObserved,
+  timeouts = Timeouts.DEFAULT,
 ): EvaluatedCondition | undefined {
   const type = "KubernetesReady";
   if (kubelet.isHealthy)
     return { type, status: "True", reason: "KubeletHealthy", message: "the kubelet is healthy" };
-  if (kubelet.unhealthyForMs < RESTART_GRACE_MS) return undefined;
+  if (kubelet.unhealthyForMs < timeouts.ms(RESTART_GRACE_MS)) return undefined;
   if (state !== undefined && state !== "ready") {
     return {
       type,

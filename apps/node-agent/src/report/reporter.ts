@@ -7,7 +7,7 @@ import {
 } from "@cluster-os/api";
 import type { HostVersions } from "@cluster-os/hardware";
 import { Notifier, type Trigger } from "@cluster-os/reconcile";
-import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
+import { describeError, type Clock, type Instant, type Logger, type Timeouts } from "@cluster-os/std";
 import type { AgentKube, ObservedNode } from "../kube.ts";
 import type { RoleName, Self } from "../roles/role.ts";
 import { ClockMonitor, type ClockSource } from "./clock.ts";
@@ -35,8 +35,7 @@ export interface ReporterOptions {
   readonly pollMs: number;
   /** How often the ClusterNode is read again, in milliseconds. */
   readonly rereadMs: number;
-  /** The multiplier for timeouts on a slow node. */
-  readonly timeoutScale: number;
+  readonly timeouts: Timeouts;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -153,10 +152,11 @@ export class Reporter {
       capabilities: this.#isRejected("capabilities") ? releasedCapabilities(capabilities) : capabilities,
       versions: await this.#versions.get(now, host.versions),
       node: node.mesh ? { ...node, mesh: this.#handshakes.correct(node.mesh, now, clock.wallTime()) } : node,
-      isStale: now - at > STALE_MS * this.#options.timeoutScale,
+      isStale: now - at > this.#options.timeouts.ms(STALE_MS),
       clock: await this.#clock.observe(signal),
       roles: this.#options.roles().map((role) => this.#withoutRejected(role)),
       kubelet: { isHealthy, unhealthyForMs: now - this.#kubeletHealthyAt },
+      timeouts: this.#options.timeouts,
       generation: stored.generation,
       current: stored.status,
     };
@@ -167,9 +167,9 @@ export class Reporter {
   }
 
   #isRejected(part: RoleName | "capabilities"): boolean {
-    const { clock, timeoutScale } = this.#options;
+    const { clock, timeouts } = this.#options;
     const rejectedAt = this.#rejectedAt.get(part) ?? Number.NEGATIVE_INFINITY;
-    return clock.now() - rejectedAt < REJECTED_MS * timeoutScale;
+    return clock.now() - rejectedAt < timeouts.ms(REJECTED_MS);
   }
 
   /** The mesh address of a node; undefined if it is not a member. */
@@ -182,7 +182,8 @@ export class Reporter {
   /** bootstrap's status, from the cache if that is recent. */
   async bootstrap(signal: AbortSignal): Promise<NodeStatus> {
     const known = this.#bootstrap;
-    if (known && this.#options.clock.now() - known.at < BOOTSTRAP_MS) return known.status;
+    const { clock, timeouts } = this.#options;
+    if (known && clock.now() - known.at < timeouts.ms(BOOTSTRAP_MS)) return known.status;
     return (await this.#queryBootstrap(signal)).status;
   }
 
@@ -211,7 +212,7 @@ export class Reporter {
     const isReportable = isBare ? this.#wasMeshBare : status.mesh !== undefined;
     this.#wasMeshBare = isBare;
     const last = this.#mesh;
-    if (!isReportable && last && now - last.at <= STALE_MS * this.#options.timeoutScale)
+    if (!isReportable && last && now - last.at <= this.#options.timeouts.ms(STALE_MS))
       return { ...status, mesh: last.status };
     this.#mesh = status.mesh && { status: status.mesh, at: now };
     return status;

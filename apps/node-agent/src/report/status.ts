@@ -10,6 +10,7 @@ import {
   type NodeStatus,
 } from "@cluster-os/api";
 import type { HostVersions } from "@cluster-os/hardware";
+import type { Timeouts } from "@cluster-os/std";
 import { evaluateClock, type ClockObserved } from "@cluster-os/time";
 import type { RoleCondition, RoleName, RoleStatus } from "../roles/role.ts";
 import { kubernetesCondition, meshCondition, type KubeletObserved } from "./conditions.ts";
@@ -47,6 +48,7 @@ export interface ReportObserved {
   /** Whether bootstrap has been unresponsive for so long that its mesh status is outdated. */
   readonly isStale: boolean;
   readonly kubelet: KubeletObserved;
+  readonly timeouts?: Timeouts;
   readonly clock: ClockObserved;
   readonly roles: readonly RoleReport[];
   /** The generation and the stored status of the ClusterNode. */
@@ -97,7 +99,7 @@ function conditionsOf(observed: ReportObserved, wallTimeMs: number): Condition[]
   const reach = node.mesh && !isStale ? meshReach(node.mesh, wallTimeMs) : undefined;
   const evaluated = [
     meshCondition(reach),
-    kubernetesCondition(node.kubernetes.state, kubelet),
+    kubernetesCondition(node.kubernetes.state, kubelet, observed.timeouts),
     evaluateClock(observed.clock),
     ...roles.flatMap(({ conditions = [] }) => conditions),
   ];

@@ -2,7 +2,7 @@ import type { ClusterNodeStatus, Condition } from "@cluster-os/api";
 import type { KubeClient, KubeObject, Resource } from "@cluster-os/kube";
 import type { Trigger } from "@cluster-os/reconcile";
 import type { LoopSpec } from "@cluster-os/reconcile/drivers";
-import type { Clock, Logger, Rng } from "@cluster-os/std";
+import type { Clock, Logger, Rng, Timeouts } from "@cluster-os/std";
 import type { Credentials } from "../access.ts";
 
 /** A role's name is also its field in the ClusterNode's status. */
@@ -82,8 +82,7 @@ export interface RoleContext extends RoleApi {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
-  /** The multiplier for timeouts on a slow node. */
-  readonly timeoutScale: number;
+  readonly timeouts: Timeouts;
 }
 
 /** Resolves to undefined where the feature is not installed. It must not wait for the API or for `self`. */

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { HOME_SWITCH_FILE, SHARED_HOME_FILE } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 import { execaSync } from "execa";
 import type { DesiredAccount } from "../../src/roles/accounts/desired.ts";
 import { systemHost } from "../../src/roles/accounts/drivers/host.ts";
@@ -11,7 +12,7 @@ import { HASH, PASSWORD } from "./support.ts";
 const INFRA = resolve(import.meta.dirname, "../../../../infra");
 const sh = (script: string) => execaSync("sh", ["-ec", script], { env: { INFRA, PASSWORD } }).stdout;
 const succeeds = (script: string) => sh(`if (${script}) >/dev/null 2>&1; then echo yes; fi`) === "yes";
-const host = systemHost(4);
+const host = systemHost(new Timeouts(4));
 
 sh(`ssh-keygen -q -t ed25519 -N '' -C ada -f /run/key; ssh-keygen -A; mkdir -p /run/sshd
   cp -r "$INFRA/deb/cluster-os/root/etc/ssh" "$INFRA/deb/cluster-os/root/etc/sudoers.d" /etc/

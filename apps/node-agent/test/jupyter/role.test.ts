@@ -7,7 +7,7 @@ import {
   SETUP_CODE_SECRET,
   setupCodeData,
 } from "@cluster-os/api";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import type { JupyterHost } from "../../src/roles/jupyter/host.ts";
 import { JupyterRole } from "../../src/roles/jupyter/role.ts";
@@ -71,7 +71,7 @@ describe("the jupyter role", () => {
         }),
         clock: { now: () => now },
         logger: silentLogger,
-        timeoutScale: 1,
+        timeouts: Timeouts.DEFAULT,
       };
       const host: JupyterHost = {
         unitChanged: () => NEVER,

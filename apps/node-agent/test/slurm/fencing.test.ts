@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { LEASE_SECONDS_MAX } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import type { ControllerObserved } from "../../src/roles/slurm/controller.ts";
 import {
@@ -129,6 +130,14 @@ describe("slurm: the scope of a renewal", () => {
       ),
     );
   }
+
+  it("gives a stalled takeover longer on a slow node, and changes no other result", () => {
+    const slow = new Timeouts(10);
+    for (const { name, observed, desired, expected } of cases) {
+      const scopes = [199_000, 200_000].map((stalledMs) => renewalScope(observed, desired, stalledMs, slow));
+      expect(scopes, name).to.deep.equal(expected);
+    }
+  });
 
   it("gives a deadline that the fencer accepts, for every valid lease duration", () => {
     const fencerSource = readFileSync(FENCER_SOURCE, "utf8");

@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import type { NodeQueryResult } from "../../src/roles/slurm/node-query.ts";
 import { RegistrationWatch, type Registration } from "../../src/roles/slurm/registration.ts";
@@ -8,10 +9,10 @@ const ALLOCATED: NodeQueryResult = { states: ["ALLOCATED"] };
 /** The actions on slurmd and their times, if each state is observed every three seconds for its duration. */
 function actionsFor(
   results: readonly { readonly result: NodeQueryResult; readonly epoch?: number; readonly forS: number }[],
-  timeoutScale = 1,
+  timeouts = Timeouts.DEFAULT,
   hasBooted = false,
 ): readonly (readonly [atS: number, Registration])[] {
-  const watch = new RegistrationWatch(timeoutScale);
+  const watch = new RegistrationWatch(timeouts);
   const found: [number, Registration][] = [];
   let now = 0;
   watch.observeSlurmd(!hasBooted);
@@ -47,12 +48,12 @@ describe("slurmd registers again", () => {
       { result: ALLOCATED, epoch: 4, forS: 600 },
     ] as const;
     expect(actionsFor(moved)).to.deep.equal([[72 + 27, "reload-unit"]]);
-    expect(actionsFor(moved, 2)).to.deep.equal([[72 + 51, "reload-unit"]]);
+    expect(actionsFor(moved, new Timeouts(2))).to.deep.equal([[72 + 51, "reload-unit"]]);
   });
 
   describe("after a boot", () => {
     const afterBoot = (...results: Parameters<typeof actionsFor>[0]) =>
-      actionsFor(results, 1, true).map(([atS]) => atS);
+      actionsFor(results, Timeouts.DEFAULT, true).map(([atS]) => atS);
 
     it("once slurmctld has run long enough to end the jobs from before the boot", () => {
       const draining: NodeQueryResult = { states: ["MIXED", "DRAIN"] };
@@ -83,7 +84,7 @@ describe("slurmd registers again", () => {
     });
 
     it("but not after a restart of slurmd alone, which ends no job", () => {
-      const watch = new RegistrationWatch(1);
+      const watch = new RegistrationWatch(Timeouts.DEFAULT);
       watch.observeSlurmd(true);
       watch.observeSlurmd(false);
       watch.record(ALLOCATED, 3, 0);
@@ -100,7 +101,7 @@ describe("slurmd registers again", () => {
   });
 
   it("at once if new settings get it dropped twice in a row", () => {
-    const watch = new RegistrationWatch(1);
+    const watch = new RegistrationWatch(Timeouts.DEFAULT);
     watch.record("unknown", 3, 0);
     watch.markStarted("restart-unit", 0);
     watch.reconfigured();

@@ -1,5 +1,5 @@
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import type { Nomination } from "@cluster-os/replication";
 import { tokenKeyDigest, type ControllerObserved } from "../../src/roles/slurm/controller.ts";
@@ -72,7 +72,7 @@ class World implements SlurmDriver, SlurmKube {
     selfChanged: NEVER,
     notReadyForJobs: () => this.waitingFor,
     readinessChanged: NEVER,
-    timeoutScale: 1,
+    timeouts: Timeouts.DEFAULT,
     clock: { now: () => this.now, wallTime: () => NOW_MS + this.now },
     logger: silentLogger,
   });

@@ -12,7 +12,7 @@ import {
   storageSecretData,
 } from "@cluster-os/api";
 import type { Secret } from "@cluster-os/kube";
-import { seededRng, silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { generateCephKey, generateUuid } from "@cluster-os/storage";
 import { expect } from "chai";
 import type { RoleContext } from "../../src/roles/role.ts";
@@ -56,7 +56,7 @@ describe("the storage role", () => {
       useClient: (act: (client: unknown) => unknown) => act(client),
       clock: { now: () => now, wallTime: () => 1_000_000 + now },
       logger: silentLogger,
-      timeoutScale: 1,
+      timeouts: Timeouts.DEFAULT,
     };
     role = new StorageRole(context as unknown as RoleContext, new StorageFiles(root));
   });

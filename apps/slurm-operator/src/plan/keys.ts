@@ -1,10 +1,11 @@
 import type { SlurmKeys } from "@cluster-os/api";
+import type { Timeouts } from "@cluster-os/std";
 import type { NodeInfo } from "./node-info.ts";
 
 /** How far ahead the key switch is scheduled, so that every node-agent learns of it in time. */
 const NOTICE_MS = 5000;
 /** How long a rotation waits for a node to receive a key or to switch to it. See {@link nodesWithStaleKey}. */
-const PATIENCE_MS = 60_000;
+const NODE_WAIT_MS = 60_000;
 /** With auth/slurm, how long the old key is still accepted after the switch, for messages that were signed with it. */
 const OVERLAP_MS = 120_000;
 
@@ -26,7 +27,7 @@ export interface KeysObserved {
   readonly revocations: string;
   readonly nodeInfos: readonly NodeInfo[];
   readonly nowMs: number;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
 }
 
 /**
@@ -34,7 +35,7 @@ export interface KeysObserved {
  * time. An offline node does not block the rotation, because it receives the key before its slurmd starts.
  */
 export function planKeys(observed: KeysObserved): KeysAction | undefined {
-  const { keys, nowMs, patience, revocations } = observed;
+  const { keys, nowMs, timeouts, revocations } = observed;
   if (keys === undefined) return { kind: "create" };
   const { current, next, switchAt } = keys;
   if (next === undefined) {
@@ -48,12 +49,16 @@ export function planKeys(observed: KeysObserved): KeysAction | undefined {
     const late = overdue(observed);
     const waiting = lacking(observed.nodeInfos, ({ next: staged }) => staged === next.generation);
     if (waiting.some((name) => !late.includes(name))) return undefined;
-    return { kind: "switch", at: new Date(nowMs + NOTICE_MS * patience).toISOString() };
+    return { kind: "switch", at: new Date(nowMs + timeouts.ms(NOTICE_MS)).toISOString() };
   }
   const sinceMs = nowMs - Date.parse(switchAt);
-  if (sinceMs < (observed.auth === "slurm" ? OVERLAP_MS * patience : 0)) return undefined;
+  if (sinceMs < overlapMs(observed)) return undefined;
   const waiting = lacking(observed.nodeInfos, ({ current: signing }) => signing === next.generation);
-  return waiting.length === 0 || sinceMs >= PATIENCE_MS * patience ? { kind: "promote" } : undefined;
+  return waiting.length === 0 || sinceMs >= timeouts.ms(NODE_WAIT_MS) ? { kind: "promote" } : undefined;
+}
+
+function overlapMs({ auth, timeouts }: KeysObserved): number {
+  return auth === "slurm" ? timeouts.ms(OVERLAP_MS) : 0;
 }
 
 function whyRotate(
@@ -78,7 +83,7 @@ export function lacking(
     .map(({ name }) => name);
 }
 
-type KeyDistribution = Pick<KeysObserved, "keys" | "nodeInfos" | "nowMs" | "patience">;
+type KeyDistribution = Pick<KeysObserved, "keys" | "nodeInfos" | "nowMs" | "timeouts">;
 
 /**
  * Returns the nodes that still have an older key after being ready for a minute since the newest was created. They are drained
@@ -93,21 +98,26 @@ export function nodesWithStaleKey(observed: KeyDistribution): readonly string[] 
  * Returns all nodes that lack the newest key after that time. A rotation does not wait for them, as the old key may be
  * compromised.
  */
-function overdue({ keys, nodeInfos, nowMs, patience }: KeyDistribution): readonly string[] {
+function overdue({ keys, nodeInfos, nowMs, timeouts }: KeyDistribution): readonly string[] {
   if (keys === undefined) return [];
   const { generation, madeAt } = keys.next ?? keys.current;
   const present = nodeInfos.filter(
-    ({ since }) => nowMs - Math.max(since, Date.parse(madeAt)) >= PATIENCE_MS * patience,
+    ({ since }) => nowMs - Math.max(since, Date.parse(madeAt)) >= timeouts.ms(NODE_WAIT_MS),
   );
   return lacking(present, ({ current, next }) => current === generation || next === generation);
 }
 
-/** Returns the milliseconds until the next time-based rotation step may be due. */
-export function keysRequeueMs({ keys, rotationSeconds, nowMs, patience }: KeysObserved): number | undefined {
+/** Returns the milliseconds until the next time-based rotation step may be due. A node that loads a key causes a watch event. */
+export function keysRequeueMs(observed: KeysObserved): number | undefined {
+  const { keys, rotationSeconds, nowMs, timeouts } = observed;
   if (keys === undefined) return undefined;
-  if (keys.switchAt !== undefined)
-    return Math.max(1000, Math.min(Date.parse(keys.switchAt) - nowMs, PATIENCE_MS * patience));
-  if (keys.next) return Math.max(1000, Date.parse(keys.next.madeAt) + PATIENCE_MS * patience - nowMs);
+  const waitMs = timeouts.ms(NODE_WAIT_MS);
+  if (keys.switchAt !== undefined) {
+    const sinceMs = nowMs - Date.parse(keys.switchAt);
+    const dueMs = [0, overlapMs(observed), waitMs].find((ms) => ms > sinceMs) ?? 0;
+    return Math.max(1000, Math.min(dueMs - sinceMs, waitMs));
+  }
+  if (keys.next) return Math.max(1000, Date.parse(keys.next.madeAt) + waitMs - nowMs);
   return Math.max(
     1000,
     Math.min(Date.parse(keys.current.madeAt) + rotationSeconds * 1000 - nowMs, 3_600_000),

@@ -33,10 +33,10 @@ export async function prepareNode(node: CephNode): Promise<void> {
 
 /** Writes ceph.conf and the node's client key. */
 export async function writeConfiguration(node: CephNode, monitorAddresses: readonly string[]): Promise<void> {
-  const { layout, patience } = node;
+  const { layout, timeouts } = node;
   const { fsid, node: self, clientKey } = node.desired();
   const client = clientEntity(self.name);
   await writeFileIfChanged(layout.keyring(client.name), renderKeyring(client, clientKey), { mode: 0o600 });
-  const conf = renderCephConf({ fsid, node: self, monitorAddresses, layout, patience });
+  const conf = renderCephConf({ fsid, node: self, monitorAddresses, layout, patience: timeouts.scale });
   await writeFileIfChanged(layout.conf, conf, { mode: 0o644 });
 }

@@ -7,12 +7,12 @@ export function unitOf(daemon: CephDaemon): string {
 }
 
 export function controlUnit(
-  { host, patience }: CephNode,
+  { host, timeouts }: CephNode,
   verb: UnitVerb,
   unit: string,
   { wait = true }: { readonly wait?: boolean } = {},
 ): Promise<void> {
-  return host.units.command(verb, unit, { wait, signal: AbortSignal.timeout(Math.ceil(90_000 * patience)) });
+  return host.units.command(verb, unit, { wait, signal: timeouts.signal(90_000) });
 }
 
 /** The unit of one of Ceph's daemons. Neither method starts a process if it has nothing to do. */

@@ -50,8 +50,8 @@ export class Leader {
   }
 
   report(): StorageClusterReport | undefined {
-    const { clock, patience } = this.#node;
-    const isFresh = this.#last !== undefined && clock.now() - this.#last.at < REPORT_LIFETIME_MS * patience;
+    const { clock, timeouts } = this.#node;
+    const isFresh = this.#last !== undefined && clock.now() - this.#last.at < timeouts.ms(REPORT_LIFETIME_MS);
     return isFresh && this.#isLeader() ? this.#last?.report : undefined;
   }
 
@@ -91,7 +91,7 @@ export class Leader {
 
   async #reconcile(send: CephSend): Promise<number> {
     const ceph = await takeSnapshot(send, this.#last?.ceph);
-    const { clock, patience } = this.#node;
+    const { clock, timeouts } = this.#node;
     const desired = this.#node.desired();
     if (!isLedBy(ceph, desired)) {
       this.#last = undefined;
@@ -105,7 +105,12 @@ export class Leader {
       now,
     );
     const outdatedForMs = this.#outdated.unchangedForMs([isOutdated(ceph, desired), ceph.revision], now);
-    if (await this.#apply(send, planCeph(ceph, desired, { patience, monitorsUnchangedForMs, outdatedForMs })))
+    if (
+      await this.#apply(
+        send,
+        planCeph(ceph, desired, { patience: timeouts.scale, monitorsUnchangedForMs, outdatedForMs }),
+      )
+    )
       return BUSY_MS / 4;
     return this.#pauseAfter(ceph, report, now);
   }
@@ -128,7 +133,7 @@ export class Leader {
 
   #pauseAfter(ceph: CephSnapshot, report: StorageClusterReport, now: number): number {
     const facts = [ceph.osdMap.epoch, ceph.monitors.epoch, report.quorum, report.available, report.redundant];
-    if (this.#cluster.unchangedForMs(facts, now) >= SETTLING_MS * this.#node.patience) return STEADY_MS;
+    if (this.#cluster.unchangedForMs(facts, now) >= this.#node.timeouts.ms(SETTLING_MS)) return STEADY_MS;
     return report.created ? 3 * BUSY_MS : BUSY_MS;
   }
 }

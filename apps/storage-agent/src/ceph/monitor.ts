@@ -69,14 +69,14 @@ export class Monitor {
   }
 
   async round(): Promise<number> {
-    const { layout, host, patience } = this.#node;
+    const { layout, host, timeouts } = this.#node;
     if (!(await exists(layout.data("mon")))) {
       const { monitors, node: self, monitorKey } = this.#node.desired();
       this.#state = undefined;
       if (monitorKey === undefined || !monitors.some(({ name }) => name === self.name)) return RESYNC_MS;
       this.#state = "Starting";
       await writeMonitorKeyring(this.#node, monitorKey);
-      if (!(await this.#create())) return BUSY_MS;
+      if (!(await this.#create())) return timeouts.ms(BUSY_MS);
     }
     this.#state ??= "Starting";
     await this.#daemons.mon.start();
@@ -85,7 +85,7 @@ export class Monitor {
       if (await exists(`${layout.data(daemon)}/keyring`)) await this.#daemons[daemon].start();
 
     this.#status = MonStatus.safeParse(
-      await host.queryDaemon(layout.socket("mon"), "mon_status", 5_000 * patience),
+      await host.queryDaemon(layout.socket("mon"), "mon_status", timeouts.ms(5_000)),
     ).data;
     if (this.#status?.state !== "leader" && this.#status?.state !== "peon") return this.#withoutQuorum();
     this.#state = "InQuorum";
@@ -138,9 +138,9 @@ export class Monitor {
   }
 
   async #withoutQuorum(): Promise<number> {
-    const { clock, logger, patience } = this.#node;
+    const { clock, logger, timeouts } = this.#node;
     if (this.#state === "InQuorum") this.#state = "OutOfQuorum";
-    this.#nextRemovalCheck ??= clock.now() + REMOVAL_CHECK_MS * patience;
+    this.#nextRemovalCheck ??= clock.now() + timeouts.ms(REMOVAL_CHECK_MS);
     if (clock.now() < this.#nextRemovalCheck) return BUSY_MS / 2;
     this.#state = "OutOfQuorum";
     const map = await withCeph(this.#node, this.#searching(clientLogin(this.#node)), (send) =>

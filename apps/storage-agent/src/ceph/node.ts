@@ -1,5 +1,5 @@
 import type { StorageNodeSpec } from "@cluster-os/api";
-import type { Clock, Logger } from "@cluster-os/std";
+import type { Clock, Logger, Timeouts } from "@cluster-os/std";
 import { clientEntity, type CephLayout, type StorageRoots } from "@cluster-os/storage";
 import type { CephLogin, CephSend, Host } from "../host.ts";
 
@@ -8,7 +8,7 @@ export interface CephNode {
   desired(): StorageNodeSpec;
   readonly roots: StorageRoots;
   readonly layout: CephLayout;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly host: Host;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -18,8 +18,8 @@ export interface CephNode {
 export const BUSY_MS = 1_000;
 export const IDLE_MS = 5_000;
 
-export function loginAs({ layout, patience }: CephNode, entity: string): CephLogin {
-  return { conf: layout.conf, entity, keyring: layout.keyring(entity), timeoutMs: 10_000 * patience };
+export function loginAs({ layout, timeouts }: CephNode, entity: string): CephLogin {
+  return { conf: layout.conf, entity, keyring: layout.keyring(entity), timeoutMs: timeouts.ms(10_000) };
 }
 
 export function clientLogin(node: CephNode): CephLogin {
@@ -37,8 +37,8 @@ export async function withCeph<T>(
 }
 
 /** Runs a program that works on the local disk. */
-export function runLocal({ host, patience }: CephNode, program: string, ...args: string[]): Promise<string> {
-  return host.run(program, args, 180_000 * patience);
+export function runLocal({ host, timeouts }: CephNode, program: string, ...args: string[]): Promise<string> {
+  return host.run(program, args, timeouts.ms(180_000));
 }
 
 /** Hands a directory to Ceph's daemons and flushes it to disk. */

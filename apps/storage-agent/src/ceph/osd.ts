@@ -58,7 +58,7 @@ export class Osd {
       );
     const map = await this.#readMap();
     const entry = map?.osds.find(({ uuid }) => uuid === osd.uuid);
-    if (map === undefined || entry === undefined) return BUSY_MS;
+    if (map === undefined || entry === undefined) return this.#node.timeouts.ms(BUSY_MS);
     // An empty OSD under the same ID would claim to have data that it does not have.
     if (entry.up_from > 0)
       throw new Error(
@@ -86,11 +86,11 @@ export class Osd {
   }
 
   async #run(record: OsdRecord): Promise<number> {
-    const { layout, host, roots, clock, logger, patience } = this.#node;
+    const { layout, host, roots, clock, logger, timeouts } = this.#node;
     await writeFileIfChanged(`${roots.state}/osd.env`, `OSD_ID=${record.id}\n`, { mode: 0o644 });
     await this.#daemon.start();
     const status = OsdStatus.safeParse(
-      await host.queryDaemon(layout.socket("osd"), "status", 5_000 * patience),
+      await host.queryDaemon(layout.socket("osd"), "status", timeouts.ms(5_000)),
     ).data;
     if (status?.state === "active") {
       this.#state = "Up";
@@ -98,7 +98,7 @@ export class Osd {
       return IDLE_MS;
     }
     if (this.#state !== "Starting") this.#state = "Down";
-    this.#nextPurgeCheck ??= clock.now() + PURGE_CHECK_MS;
+    this.#nextPurgeCheck ??= clock.now() + timeouts.ms(PURGE_CHECK_MS);
     if (clock.now() < this.#nextPurgeCheck) return BUSY_MS;
     this.#state = "Down";
     const map = await this.#readMap();

@@ -40,7 +40,7 @@ export interface CephParts {
 }
 
 export async function openCeph(node: CephNode, options: CephOptions): Promise<CephParts> {
-  const { clock, host, roots } = node;
+  const { clock, host, roots, timeouts } = node;
   const { name } = node.desired().node;
   const monitor = new Monitor(node);
   const osd = new Osd(node, options.limitBytes);
@@ -72,7 +72,7 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
       return part.round();
     }
     disabledAt ??= clock.now();
-    const remainingMs = disabledAt + DISABLE_GRACE_MS - clock.now();
+    const remainingMs = disabledAt + timeouts.ms(DISABLE_GRACE_MS) - clock.now();
     if (remainingMs > 0) return remainingMs;
     await part.stop();
     return RESYNC_MS;
@@ -86,7 +86,7 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
       ledAt = clock.now();
       return isMounted() ? admin.round() : IDLE_MS;
     }
-    const remainingMs = ledAt + ADMIN_GRACE_MS - clock.now();
+    const remainingMs = ledAt + timeouts.ms(ADMIN_GRACE_MS) - clock.now();
     if (remainingMs > 0 && !isDisabled()) return remainingMs;
     await admin.release("this node does not lead");
     return RESYNC_MS;

@@ -73,15 +73,19 @@ export function openDirectories(
       const text = (await readFileIfExists(specFile))?.toString("utf8");
       if (last !== undefined && last.text === text && clock.now() < last.nextAt)
         return last.nextAt - clock.now();
+      const timeouts = context.timeouts();
       let isDone = false;
       try {
-        isDone = await reconcile({ root, skeleton, attributePrefix, nodeName, probe, signal }, text);
+        isDone = await reconcile(
+          { root, skeleton, attributePrefix, nodeName, probe, timeouts, signal },
+          text,
+        );
       } catch (error) {
         layout = undefined;
         if (status !== undefined) status = { ...status, message: describeError(error).slice(0, 1024) };
         throw error;
       } finally {
-        last = { text, nextAt: clock.now() + (isDone ? REFRESH_MS : RETRY_MS) };
+        last = { text, nextAt: clock.now() + (isDone ? REFRESH_MS : timeouts.ms(RETRY_MS)) };
       }
       return last.nextAt - clock.now();
     },

@@ -1,11 +1,17 @@
 /** Child processes for everything that touches the shared file system, where any call can block. */
+import type { Timeouts } from "@cluster-os/std";
 import { execa } from "execa";
 
 const TIMEOUT_MS = 30_000;
 
-export interface RunOptions {
+/** What ends the wait for a program or a call. */
+export interface Limits {
+  readonly timeouts: Timeouts;
   readonly signal?: AbortSignal | undefined;
-  /** Default 30 s. */
+}
+
+export interface RunOptions extends Limits {
+  /** Used as it is. Default: 30 s, scaled. */
   readonly timeoutMs?: number;
   /** Exit codes other than 0 that are a result and not an error. */
   readonly allowedCodes?: readonly number[];
@@ -28,18 +34,23 @@ export class ProgramError extends Error {
 }
 
 /** Waits for a call of the probe, which cannot be cancelled, until the timeout or the abort. */
-export async function bounded<T>(what: string, call: () => Promise<T>, signal: AbortSignal): Promise<T> {
-  signal.throwIfAborted();
+export async function bounded<T>(
+  what: string,
+  call: () => Promise<T>,
+  { timeouts, signal }: Limits,
+): Promise<T> {
+  signal?.throwIfAborted();
+  const timeoutMs = timeouts.ms(TIMEOUT_MS);
   const stopped = Promise.withResolvers<never>();
   const stop = (reason: string): void => stopped.reject(new Error(`${what} ${reason}`));
   const onAbort = (): void => stop("was interrupted");
-  const timer = setTimeout(stop, TIMEOUT_MS, `did not finish within ${TIMEOUT_MS / 1000} s`);
-  signal.addEventListener("abort", onAbort, { once: true });
+  const timer = setTimeout(stop, timeoutMs, `did not finish within ${timeoutMs / 1000} s`);
+  signal?.addEventListener("abort", onAbort, { once: true });
   try {
     return await Promise.race([call(), stopped.promise]);
   } finally {
     clearTimeout(timer);
-    signal.removeEventListener("abort", onAbort);
+    signal?.removeEventListener("abort", onAbort);
   }
 }
 
@@ -47,7 +58,7 @@ export async function bounded<T>(what: string, call: () => Promise<T>, signal: A
 export async function run(
   program: string,
   args: readonly string[],
-  { signal, timeoutMs = TIMEOUT_MS, allowedCodes = [] }: RunOptions = {},
+  { timeouts, signal, timeoutMs = timeouts.ms(TIMEOUT_MS), allowedCodes = [] }: RunOptions,
 ): Promise<RunResult> {
   signal?.throwIfAborted();
   // In a process group of its own, so that the children of a script are killed with it.

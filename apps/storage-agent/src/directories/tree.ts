@@ -3,6 +3,7 @@
  * entries are safe to name. Below those only the probe, find and rm work, which follow no symbolic link.
  */
 import { join } from "node:path";
+import type { Timeouts } from "@cluster-os/std";
 import type { Probe } from "../host.ts";
 import type { DirectoryAction, Entries, Entry } from "./plan.ts";
 import { bounded, run } from "./run.ts";
@@ -15,6 +16,7 @@ export interface TreeOptions {
   readonly attributePrefix: string;
   readonly nodeName: string;
   readonly probe: Probe;
+  readonly timeouts: Timeouts;
   readonly signal: AbortSignal;
 }
 
@@ -31,19 +33,26 @@ const LAYOUT = [
 const SKELETON_TIME = 981_173_106;
 
 /** Creates the missing top-level directories. */
-export async function createLayout({ root, signal }: TreeOptions): Promise<void> {
-  for (const [path, mode] of LAYOUT) await run("mkdir", ["-p", "-m", mode, join(root, path)], { signal });
+export async function createLayout({ root, timeouts, signal }: TreeOptions): Promise<void> {
+  for (const [path, mode] of LAYOUT)
+    await run("mkdir", ["-p", "-m", mode, join(root, path)], { timeouts, signal });
   // The hub keeps its database there, and runs without root.
-  await run("chown", ["65532:65532", join(root, "system/jupyterhub")], { signal });
+  await run("chown", ["65532:65532", join(root, "system/jupyterhub")], { timeouts, signal });
 }
 
 /** Lists homes and volumes. */
-export async function readEntries({ root, attributePrefix, probe, signal }: TreeOptions): Promise<Entries> {
+export async function readEntries({
+  root,
+  attributePrefix,
+  probe,
+  timeouts,
+  signal,
+}: TreeOptions): Promise<Entries> {
   const names = ["dir.rbytes", "quota.max_bytes"].map((name) => attributePrefix + name);
   const entries = new Map<string, Entry>();
   for (const parent of ["home", "volumes"]) {
     const path = join(root, parent);
-    const found = await bounded(`listing ${path}`, () => probe.list(path, names), signal);
+    const found = await bounded(`listing ${path}`, () => probe.list(path, names), { timeouts, signal });
     for (const { name, isDirectory, uid, attributes } of found) {
       const [usedBytes = 0, quotaBytes = 0] = attributes.map((bytes) =>
         Math.min(bytes, Number.MAX_SAFE_INTEGER),
@@ -55,28 +64,31 @@ export async function readEntries({ root, attributePrefix, probe, signal }: Tree
 }
 
 /** Whether there is anything but directories and unchanged skeleton files. Stops at the first file. */
-export function hasUserFiles({ root, probe, signal }: TreeOptions): Promise<boolean> {
+export function hasUserFiles({ root, probe, timeouts, signal }: TreeOptions): Promise<boolean> {
   const tops = ["shared", "volumes", "home"].map((name) => join(root, name));
   // What cannot be searched counts as files: a cluster without files may be dissolved in a merge.
-  return bounded("the search for files", () => probe.hasFiles(tops, SKELETON_TIME), signal).catch(() => true);
+  return bounded("the search for files", () => probe.hasFiles(tops, SKELETON_TIME), {
+    timeouts,
+    signal,
+  }).catch(() => true);
 }
 
 export async function applyAction(options: TreeOptions, action: DirectoryAction): Promise<unknown> {
-  const { root, attributePrefix, signal } = options;
+  const { root, attributePrefix, timeouts, signal } = options;
   const path = join(root, action.path);
   switch (action.kind) {
     case "create-home":
       return createHome(options, path, action.uid);
     case "create-volume":
       // Kubernetes does not apply fsGroup to a hostPath. The mode of volumes/ keeps the node's users out.
-      return run("mkdir", ["-p", "-m", "0777", path], { signal });
+      return run("mkdir", ["-p", "-m", "0777", path], { timeouts, signal });
     case "set-quota": {
       const attribute = ["-n", `${attributePrefix}quota.max_bytes`, "-v", String(action.bytes)];
-      return run("setfattr", ["--no-dereference", ...attribute, path], { signal });
+      return run("setfattr", ["--no-dereference", ...attribute, path], { timeouts, signal });
     }
     case "remove-volume":
       // A large volume takes several rounds, so that it does not hold up new homes.
-      return run("rm", ["-rf", "--one-file-system", path], { signal, timeoutMs: 15_000 });
+      return run("rm", ["-rf", "--one-file-system", path], { timeouts, signal, timeoutMs: 15_000 });
     default:
       return action satisfies never;
   }
@@ -84,7 +96,7 @@ export async function applyAction(options: TreeOptions, action: DirectoryAction)
 
 /** Builds the home where only root can reach it, then renames it, so that it appears complete or not at all. */
 async function createHome(
-  { root, skeleton, nodeName, signal }: TreeOptions,
+  { root, skeleton, nodeName, timeouts, signal }: TreeOptions,
   home: string,
   uid: number,
 ): Promise<void> {
@@ -112,5 +124,5 @@ async function createHome(
     ["find", draft, "-type", "f,d", "-exec", "sync", "{}", "+"],
     ["mv", "--no-clobber", "-T", draft, home],
   ];
-  for (const [program, ...args] of steps) await run(program, args, { signal });
+  for (const [program, ...args] of steps) await run(program, args, { timeouts, signal });
 }

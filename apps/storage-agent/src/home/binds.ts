@@ -6,19 +6,20 @@
  */
 import { mkdir, readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { bounded, run } from "../directories/run.ts";
+import type { Timeouts } from "@cluster-os/std";
+import { bounded, run, type Limits } from "../directories/run.ts";
 import type { Probe } from "../host.ts";
 import { COVER_SOURCE, coverAt, type Mount, readMounts } from "./mount-table.ts";
 import type { HomePaths } from "./paths.ts";
 
 /** Mounts the covers, and the local entries of /home on them. Returns the names of those entries. */
-export async function cover(paths: HomePaths): Promise<readonly string[]> {
-  await run(paths.guardProgram, ["cover", paths.prefix]);
+export async function cover(paths: HomePaths, timeouts: Timeouts): Promise<readonly string[]> {
+  await run(paths.guardProgram, ["cover", paths.prefix], { timeouts });
   return (await readFile(join(paths.originals, "kept"), "utf8")).split("\0").filter((name) => name !== "");
 }
 
-export async function uncover(paths: HomePaths): Promise<void> {
-  await run(paths.guardProgram, ["uncover", paths.prefix]);
+export async function uncover(paths: HomePaths, timeouts: Timeouts): Promise<void> {
+  await run(paths.guardProgram, ["uncover", paths.prefix], { timeouts });
 }
 
 export function isCovered(mounts: readonly Mount[], paths: HomePaths): boolean {
@@ -47,9 +48,9 @@ function escapePath(path: string): string {
 }
 
 /** Detaches mounts without touching them. Processes keep their open files. */
-export async function unbind(binds: readonly Mount[]): Promise<void> {
+export async function unbind(binds: readonly Mount[], timeouts: Timeouts): Promise<void> {
   for (const { target } of binds) {
-    await run("umount", ["--lazy", "--no-canonicalize", "--internal-only", target]).catch(
+    await run("umount", ["--lazy", "--no-canonicalize", "--internal-only", target], { timeouts }).catch(
       async (error: unknown) => {
         if (
           (await readMounts()).some(({ id }) =>
@@ -67,20 +68,20 @@ export async function bind(
   paths: HomePaths,
   kept: readonly string[],
   probe: Probe,
-  signal: AbortSignal,
+  limits: Limits,
 ): Promise<void> {
   const bound = new Set(bindsOf(await readMounts(), paths, kept).map(({ target }) => target));
   const bindOne = async (source: string, target: string): Promise<void> => {
     if (bound.has(target)) return;
-    await run("mount", ["--no-canonicalize", "--bind", join(paths.root, source), target], { signal });
+    await run("mount", ["--no-canonicalize", "--bind", join(paths.root, source), target], limits);
   };
   if (kept.length === 0 || bound.has(paths.home)) await bindOne("home", paths.home);
   else {
-    const missing = (await listSharedHomes(paths, probe, signal))
+    const missing = (await listSharedHomes(paths, probe, limits))
       .filter((name) => !kept.includes(name))
       .map((name) => join(paths.home, name))
       .filter((target) => !bound.has(target));
-    await createMountPoints(paths.home, missing);
+    await createMountPoints(paths.home, missing, limits.timeouts);
     for (const target of missing) await bindOne(`home/${basename(target)}`, target);
   }
   await bindOne("shared", paths.shared);
@@ -89,20 +90,26 @@ export async function bind(
 async function listSharedHomes(
   { root }: HomePaths,
   probe: Probe,
-  signal: AbortSignal,
+  limits: Limits,
 ): Promise<readonly string[]> {
   const path = join(root, "home");
-  const entries = await bounded(`listing ${path}`, () => probe.list(path, []), signal);
+  const entries = await bounded(`listing ${path}`, () => probe.list(path, []), limits);
   return entries
     .filter(({ name, isDirectory }) => isDirectory && /^\w[\w.-]*$/.test(name))
     .map(({ name }) => name);
 }
 
-async function createMountPoints(home: string, targets: readonly string[]): Promise<void> {
+async function createMountPoints(
+  home: string,
+  targets: readonly string[],
+  timeouts: Timeouts,
+): Promise<void> {
   if (targets.length === 0) return;
   // With both source and target, mount does not apply the options of a /home partition in /etc/fstab.
   const remount = (mode: string): Promise<unknown> =>
-    run("mount", ["-t", "ramfs", "-o", `remount,${mode},nosuid,nodev,noexec`, COVER_SOURCE, home]);
+    run("mount", ["-t", "ramfs", "-o", `remount,${mode},nosuid,nodev,noexec`, COVER_SOURCE, home], {
+      timeouts,
+    });
   await remount("rw");
   try {
     for (const target of targets) await mkdir(target, { recursive: true });

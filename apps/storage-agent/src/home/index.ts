@@ -74,15 +74,16 @@ class Home implements StoragePart<HomeStatus> {
   async beforeUnmount(): Promise<void> {
     this.#work.abort();
     if (!existsSync(this.#paths.marker)) return;
-    this.#kept ??= await cover(this.#paths);
+    this.#kept ??= await cover(this.#paths, this.#context.timeouts());
     this.#report("Unmounted");
-    await unbind(bindsOf(await readMounts(), this.#paths, this.#kept));
+    await unbind(bindsOf(await readMounts(), this.#paths, this.#kept), this.#context.timeouts());
   }
 
   /** The time until a retry of the switch, or a search for new homes, is due. */
   #pauseMs(): number {
     const now = this.#context.clock.now();
-    const until = (at: number): number => Math.min(RESYNC_MS, Math.max(SHORTEST_PAUSE_MS, at - now));
+    const shortestMs = this.#context.timeouts().ms(SHORTEST_PAUSE_MS);
+    const until = (at: number): number => Math.min(RESYNC_MS, Math.max(shortestMs, at - now));
     if (this.#context.mount().state !== "Mounted" || this.#context.desired()?.disabled === true)
       return RESYNC_MS;
     if (this.#status?.state !== "Shared") return until(this.#nextSwitchAt);
@@ -103,7 +104,7 @@ class Home implements StoragePart<HomeStatus> {
       // Left by an interrupted copy, or by a node that has stopped using the shared /home.
       const mounts = await readMounts();
       if (coverAt(mounts, paths.home) ?? coverAt(mounts, paths.shared) ?? existsSync(paths.holdJobs))
-        await returnToLocal(paths);
+        await returnToLocal(paths, this.#context.timeouts());
       this.#kept = undefined;
       if (isDisabled) return this.#report("Local");
       if (!(await this.#switch(signal))) return;
@@ -137,7 +138,8 @@ class Home implements StoragePart<HomeStatus> {
     }
     if (clock.now() < this.#nextSwitchAt) return false;
     const onCopy = (path: string): void => this.#report("Copying", `copying the local ${path}`);
-    const obstacle = await switchToShared({ paths: this.#paths, nodeName, signal, onCopy });
+    const timeouts = this.#context.timeouts();
+    const obstacle = await switchToShared({ paths: this.#paths, nodeName, timeouts, signal, onCopy });
     if (obstacle === undefined) return true;
     this.#nextSwitchAt = clock.now() + obstacle.retryMs;
     this.#report("Waiting", obstacle.message);
@@ -147,7 +149,9 @@ class Home implements StoragePart<HomeStatus> {
   async #keepBound(signal: AbortSignal): Promise<void> {
     const paths = this.#paths;
     const { clock } = this.#context;
-    if (this.#kept === undefined || !isCovered(await readMounts(), paths)) this.#kept = await cover(paths);
+    const timeouts = this.#context.timeouts();
+    if (this.#kept === undefined || !isCovered(await readMounts(), paths))
+      this.#kept = await cover(paths, timeouts);
     const kept = this.#kept;
     const mounts = await readMounts();
     const root = topMount(mounts, paths.root);
@@ -156,7 +160,10 @@ class Home implements StoragePart<HomeStatus> {
     const current = new Set(binds.filter((one) => one.device === device).map(({ target }) => target));
     const isBound = current.has(paths.shared) && (kept.length > 0 || current.has(paths.home));
     if (!isBound && this.#status?.state === "Shared") this.#report("Unmounted");
-    await unbind(binds.filter((one) => one.device !== device));
+    await unbind(
+      binds.filter((one) => one.device !== device),
+      timeouts,
+    );
 
     const { state, id } = this.#context.mount();
     // A stalled mount stays bound: programs then wait for it, and do not fail.
@@ -165,7 +172,7 @@ class Home implements StoragePart<HomeStatus> {
     const isListDue = now >= this.#nextListAt || this.#hasRecentChange(now);
     if (!isBound || (kept.length > 0 && isListDue)) {
       this.#nextListAt = now + LIST_EVERY_MS;
-      await bind(paths, kept, this.#context.probe, signal);
+      await bind(paths, kept, this.#context.probe, { timeouts, signal });
     }
     if (id !== undefined) this.#remountedAt = await recordMount(paths.lastMount, id, clock);
     this.#report("Shared", await this.#describeLocalHomes(kept));

@@ -2,6 +2,7 @@
 import type { Stats } from "node:fs";
 import { lstat, readdir, readFile, readlink } from "node:fs/promises";
 import { join } from "node:path";
+import type { Timeouts } from "@cluster-os/std";
 import { run } from "../directories/run.ts";
 import { type Mount, topMount } from "./mount-table.ts";
 import type { HomePaths } from "./paths.ts";
@@ -48,13 +49,15 @@ export async function findFilesToCopy(
   base: string,
   accounts: readonly Account[],
   skeleton: string,
+  timeouts: Timeouts,
 ): Promise<readonly string[]> {
   const found: string[] = [];
   for (const { name } of accounts) {
     const home = join(base, "home", name);
     if (!(await statOf(home))?.isDirectory()) continue;
     const args = ["--recursive", "--brief", "--no-dereference", skeleton, home];
-    if ((await run("diff", args, { allowedCodes: [1, 2] })).exitCode !== 0) found.push(`home/${name}`);
+    if ((await run("diff", args, { timeouts, allowedCodes: [1, 2] })).exitCode !== 0)
+      found.push(`home/${name}`);
   }
   const shared = join(base, "shared");
   if ((await statOf(shared)) !== undefined && (await readdir(shared)).length > 0) found.push("shared");

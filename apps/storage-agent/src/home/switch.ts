@@ -1,7 +1,7 @@
 /** The one-time switch of a node from local homes to the shared /home. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { describeError } from "@cluster-os/std";
+import { describeError, type Timeouts } from "@cluster-os/std";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { ProgramError, run } from "../directories/run.ts";
 import { cover, uncover } from "./binds.ts";
@@ -18,6 +18,7 @@ export interface Obstacle {
 export interface SwitchOptions {
   readonly paths: HomePaths;
   readonly nodeName: string;
+  readonly timeouts: Timeouts;
   readonly signal: AbortSignal;
   /** Called before each directory is copied. */
   readonly onCopy: (path: string) => void;
@@ -35,16 +36,21 @@ const OTHER_NODE: Obstacle = { message: "another node is copying its local homes
  * for the caller to bind and release. Otherwise the node is left on its local homes.
  */
 export async function switchToShared(options: SwitchOptions): Promise<Obstacle | undefined> {
-  const { paths, signal } = options;
+  const { paths, timeouts, signal } = options;
   const foreign = await foreignSetup(await readMounts(), paths);
   if (foreign !== undefined) return { message: foreign, retryMs: BUSY_RETRY_MS };
   // The last directory of the layout.
-  const layout = await run("test", ["-d", join(paths.root, "system/drafts")], { signal, allowedCodes: [1] });
+  const layout = await run("test", ["-d", join(paths.root, "system/drafts")], {
+    timeouts,
+    signal,
+    allowedCodes: [1],
+  });
   if (layout.exitCode !== 0) return { message: "the shared directories do not exist yet", retryMs: 0 };
 
-  const before = await inspect(paths, paths.prefix || "/");
+  const before = await inspect(options, paths.prefix || "/");
   if (before.obstacle !== undefined) return before.obstacle;
-  if (before.toCopy.length > 0 && !(await runLocked(options, ["true"], 30_000))) return OTHER_NODE;
+  if (before.toCopy.length > 0 && !(await runLocked(options, ["true"], timeouts.ms(30_000))))
+    return OTHER_NODE;
 
   let isSwitched = false;
   try {
@@ -53,26 +59,26 @@ export async function switchToShared(options: SwitchOptions): Promise<Obstacle |
     const started = await activityObstacle(before.accounts, before.toCopy.length > 0);
     if (started !== undefined) return started;
     // A process that starts from now on cannot reach the local homes, so the second inspection is final.
-    await cover(paths);
-    const { accounts, toCopy, obstacle } = await inspect(paths, paths.originals, false);
+    await cover(paths, timeouts);
+    const { accounts, toCopy, obstacle } = await inspect(options, paths.originals, false);
     const failure = obstacle ?? (await copyAll(options, toCopy));
     if (failure !== undefined) return failure;
     await writeFileAtomic(paths.marker, accounts.map(({ name }) => `${name}\n`).join(""), { mode: 0o644 });
     isSwitched = true;
     return undefined;
   } finally {
-    if (!isSwitched) await returnToLocal(paths);
+    if (!isSwitched) await returnToLocal(paths, timeouts);
   }
 }
 
 /** Makes the local homes visible again, and lets jobs start. */
-export async function returnToLocal(paths: HomePaths): Promise<void> {
-  await uncover(paths);
+export async function returnToLocal(paths: HomePaths, timeouts: Timeouts): Promise<void> {
+  await uncover(paths, timeouts);
   await rm(paths.holdJobs, { force: true });
 }
 
 async function inspect(
-  paths: HomePaths,
+  { paths, timeouts }: SwitchOptions,
   base: string,
   blocksOnAnyJob = true,
 ): Promise<{ accounts: readonly Account[]; toCopy: readonly string[]; obstacle: Obstacle | undefined }> {
@@ -80,7 +86,7 @@ async function inspect(
   // Users first: while one is active, the homes need not be compared.
   const busy = await activityObstacle(accounts, false);
   if (busy !== undefined) return { accounts, toCopy: [], obstacle: busy };
-  const toCopy = await findFilesToCopy(base, accounts, paths.skeleton);
+  const toCopy = await findFilesToCopy(base, accounts, paths.skeleton, timeouts);
   const obstacle = blocksOnAnyJob && toCopy.length > 0 ? await activityObstacle(accounts, true) : undefined;
   return { accounts, toCopy, obstacle };
 }
@@ -125,12 +131,14 @@ async function copyAll(options: SwitchOptions, toCopy: readonly string[]): Promi
 
 /** Runs a command under the cluster-wide lock. Returns false if another node holds it. Ceph frees a dead node's lock. */
 async function runLocked(
-  { paths, signal }: SwitchOptions,
+  { paths, timeouts, signal }: SwitchOptions,
   command: readonly string[],
   timeoutMs: number,
 ): Promise<boolean> {
   // In a directory that only root can enter, so that no user can hold the lock.
   const lock = join(paths.root, "system/drafts/import.lock");
   const args = ["--nonblock", "--conflict-exit-code", String(EXIT_LOCKED), lock, ...command];
-  return (await run("flock", args, { signal, timeoutMs, allowedCodes: [EXIT_LOCKED] })).exitCode === 0;
+  return (
+    (await run("flock", args, { timeouts, signal, timeoutMs, allowedCodes: [EXIT_LOCKED] })).exitCode === 0
+  );
 }

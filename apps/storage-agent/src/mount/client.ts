@@ -81,7 +81,7 @@ export class CephMount {
       (error) => (describeError(error).includes("not connected") ? "disconnected" : "error"),
     );
     const waiting = new AbortController();
-    const timeout = delay(PROBE_WAIT_MS * this.#node.patience, waiting.signal).then(
+    const timeout = delay(this.#node.timeouts.ms(PROBE_WAIT_MS), waiting.signal).then(
       (): MountProbe => "hanging",
     );
     const result = await Promise.race([this.#probe, timeout]).finally(() => waiting.abort());
@@ -91,9 +91,9 @@ export class CephMount {
 
   /** ceph-fuse's map epochs and sessions, which show why it hangs. Empty for the kernel's client, which logs to dmesg. */
   async clientState(): Promise<Record<string, unknown>> {
-    const { host, roots } = this.#node;
+    const { host, roots, timeouts } = this.#node;
     const ask = (prefix: string): Promise<unknown> =>
-      host.queryDaemon(fuseSocket(roots, this.#target.name), prefix, PROBE_WAIT_MS);
+      host.queryDaemon(fuseSocket(roots, this.#target.name), prefix, timeouts.ms(PROBE_WAIT_MS));
     return { status: await ask("status"), sessions: await ask("mds_sessions") };
   }
 
@@ -110,11 +110,11 @@ export class CephMount {
 
   /** Flushes what it can, unless the mount is dead, and then fails all requests that still wait for it. */
   async detach(how: "flush" | "abort"): Promise<void> {
-    const { host, patience } = this.#node;
+    const { host, timeouts } = this.#node;
     const { path } = this.#target;
-    if (how === "flush") await host.run("sync", ["--file-system", path], 30_000 * patience).catch(() => {});
+    if (how === "flush") await host.run("sync", ["--file-system", path], timeouts.ms(30_000)).catch(() => {});
     try {
-      await host.run("umount", ["--force", ...UMOUNT, path], 15_000 * patience);
+      await host.run("umount", ["--force", ...UMOUNT, path], timeouts.ms(15_000));
     } catch (error) {
       if ((await this.attachment()) !== undefined) throw error;
     }
@@ -123,13 +123,13 @@ export class CephMount {
   }
 
   async #mountByKernel(monitorAddresses: readonly string[]): Promise<void> {
-    const { host, layout, patience } = this.#node;
+    const { host, layout, timeouts } = this.#node;
     const { path, entity } = this.#target;
     const secretFile = `${layout.keys}/${entity}.secret`;
     const key = keyOfKeyring((await readText(layout.keyring(entity))) ?? "");
     if (key === undefined) throw new Error(`${layout.keyring(entity)} is missing or has no key`);
     await writeFileIfChanged(secretFile, key, { mode: 0o600 });
-    const seconds = Math.ceil(MOUNT_TIMEOUT_S * patience);
+    const seconds = timeouts.seconds(MOUNT_TIMEOUT_S);
     const options = [
       `mon_addr=${monitorAddresses.map((address) => `${address}:${MONITOR_PORT}`).join("/")}`,
       `secretfile=${secretFile}`,
@@ -142,13 +142,13 @@ export class CephMount {
   }
 
   async #mountByFuse(): Promise<void> {
-    const { host, roots, clock, patience } = this.#node;
+    const { host, roots, clock, timeouts } = this.#node;
     const { name, path, entity } = this.#target;
     await writeFileIfChanged(`${roots.run}/fuse-${name}.env`, `ENTITY=${entity}\nMOUNT_POINT=${path}\n`, {
       mode: 0o644,
     });
     await controlUnit(this.#node, "start", this.#unit);
-    const deadline = clock.now() + MOUNT_TIMEOUT_S * 1000 * patience;
+    const deadline = clock.now() + timeouts.ms(MOUNT_TIMEOUT_S * 1000);
     while ((await this.attachment()) === undefined) {
       const isRunning = (await host.units.state(this.#unit)) === "active";
       if (!isRunning || clock.now() > deadline)

@@ -70,7 +70,7 @@ export class LockRecovery {
     this.#mustRestoreCache = true;
     try {
       await this.#query("config set", z.object({ success: z.string() }), { var: CACHE_SIZE, val: ["0"] });
-      await this.#wait(EMPTYING_MS * this.#node.patience);
+      await this.#wait(this.#node.timeouts.ms(EMPTYING_MS));
       return await this.#findLostLocks();
     } finally {
       await this.#restoreCache();
@@ -91,7 +91,7 @@ export class LockRecovery {
   }
 
   #send(prefix: string, args?: DaemonArguments): Promise<unknown> {
-    const { host, roots, patience } = this.#node;
-    return host.queryDaemon(fuseSocket(roots, "shared"), prefix, 5_000 * patience, args);
+    const { host, roots, timeouts } = this.#node;
+    return host.queryDaemon(fuseSocket(roots, "shared"), prefix, timeouts.ms(5_000), args);
   }
 }

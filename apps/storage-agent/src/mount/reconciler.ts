@@ -92,7 +92,7 @@ export class MountReconciler {
   }
 
   async #attach(): Promise<number> {
-    const { clock, logger, patience } = this.#node;
+    const { clock, logger, timeouts } = this.#node;
     const wasEverMounted = await exists(this.#marker);
     const report = (message: string): void => {
       this.#status = { state: stateWhileUnmounted(wasEverMounted, this.#failures), message };
@@ -104,7 +104,7 @@ export class MountReconciler {
     }
     if (this.#status === undefined) report("not mounted yet");
     this.#brokenSince ??= clock.now();
-    const pause = clock.now() - this.#brokenSince < EAGER_MS * patience ? BUSY_MS : IDLE_MS;
+    const pause = clock.now() - this.#brokenSince < timeouts.ms(EAGER_MS) ? BUSY_MS : IDLE_MS;
 
     const service = await this.#queryCeph();
     const unexplainedForMs = this.#unexplainedForMs(service);
@@ -119,7 +119,7 @@ export class MountReconciler {
       await this.#mount.attach(client, this.#options.monitorAddresses());
     } catch (error) {
       // After a power cut, the monitors take dead daemons for healthy ones for a while.
-      if (unexplainedForMs >= OWN_FAULT_MS * patience) this.#failures += 1;
+      if (unexplainedForMs >= timeouts.ms(OWN_FAULT_MS)) this.#failures += 1;
       report(describeError(error));
       logger.warn("cannot mount", { path: this.#options.target.path, client, error: describeError(error) });
       return this.#failures < MOUNT_ATTEMPTS ? BUSY_MS : 3 * IDLE_MS;
@@ -136,14 +136,14 @@ export class MountReconciler {
   }
 
   async #repair(attachment: Attachment, probe: Exclude<MountProbe, "ok">): Promise<number> {
-    const { clock, logger, patience } = this.#node;
+    const { clock, logger, timeouts } = this.#node;
     this.#brokenSince ??= clock.now();
     const service = probe === "disconnected" ? "serving" : await this.#queryCeph();
     const { state, replace } = evaluateBrokenMount({
       probe,
       brokenForMs: clock.now() - this.#brokenSince,
       unexplainedForMs: this.#unexplainedForMs(service),
-      patience,
+      patience: timeouts.scale,
     });
     const message = probe === "disconnected" ? "ceph-fuse has exited" : EXPLANATIONS[service];
     if (state !== undefined || this.#status?.id !== attachment.id)

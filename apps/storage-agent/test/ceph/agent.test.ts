@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { StorageNodeStatus } from "@cluster-os/api";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { runAgent } from "../../src/agent.ts";
@@ -15,7 +15,7 @@ async function firstReport(test: TestNode): Promise<StorageNodeStatus> {
       mountPoint: `${test.directory}/mount`,
       limitBytes: undefined,
       host: { ...test.node.host, hasAddress: () => false },
-      patience: async () => 1,
+      queryTimeouts: async () => Timeouts.DEFAULT,
       openHome: part,
       openDirectories: part,
       clock: systemClock,

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { StorageNodeStatus } from "@cluster-os/api";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { systemRng } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { runAgent } from "../../src/agent.ts";
@@ -49,7 +49,7 @@ class RunningNode extends TestNode implements AsyncDisposable {
         mountPoint: `${this.directory}/mount`,
         limitBytes: undefined,
         host: { ...this.node.host, queryDaemon: askDaemon },
-        patience: async () => 1,
+        queryTimeouts: async () => Timeouts.DEFAULT,
         openHome: part,
         openDirectories: part,
         clock: this.node.clock,

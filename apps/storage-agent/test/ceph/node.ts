@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import type { StorageNodeSpec } from "@cluster-os/api";
 import { Units } from "@cluster-os/host";
 import { Notifier } from "@cluster-os/reconcile";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { cephLayout } from "@cluster-os/storage";
 import type { CephNode } from "../../src/ceph/node.ts";
 import { CephConnectError } from "../../src/host.ts";
@@ -39,7 +39,7 @@ export class TestNode implements Disposable {
     desired: () => this.spec,
     roots: this.roots,
     layout: this.layout,
-    patience: 1,
+    timeouts: Timeouts.DEFAULT,
     clock: { now: () => this.now, wallTime: () => this.now },
     logger: silentLogger,
     host: {

@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync } from "node:fs";
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { DirectoriesStatus } from "@cluster-os/api";
 import { run } from "../../src/directories/run.ts";
@@ -96,7 +97,9 @@ describe("directories", () => {
   });
 
   it("gives up on a program that does not finish", async () => {
-    const error = await run("sleep", ["600"], { timeoutMs: 50 }).catch((thrown: unknown) => thrown);
+    const error = await run("sleep", ["600"], { timeouts: Timeouts.DEFAULT, timeoutMs: 50 }).catch(
+      (thrown: unknown) => thrown,
+    );
     expect(String(error)).to.include("sleep did not finish");
   });
 });

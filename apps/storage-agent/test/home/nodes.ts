@@ -15,7 +15,7 @@ import { dirname, join } from "node:path";
 import { execaSync } from "execa";
 import type { DirectoriesSpec } from "@cluster-os/api";
 import { Notifier } from "@cluster-os/reconcile";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import type { MountView, StorageContext } from "../../src/context.ts";
 import { openDirectories } from "../../src/directories/index.ts";
 import { ProbeProcess } from "../../src/drivers/probe.ts";
@@ -83,6 +83,7 @@ export class Node {
       adminRoot: () => (this.isLeader ? paths.root : undefined),
       changed: new Notifier().trigger,
       probe,
+      timeouts: () => Timeouts.DEFAULT,
       clock: { now: () => this.now, wallTime: () => this.now },
       logger: { ...silentLogger, info: (_, fields) => void this.states.push(String(fields?.["state"])) },
     };

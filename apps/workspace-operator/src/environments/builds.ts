@@ -59,12 +59,12 @@ function failureOf(attempt: Attempt, observed: Observed): Failure | undefined {
 }
 
 /** The failures that a node cannot report itself. */
-function unreportedFailureOf(attempt: Attempt, { nodes, now, patience }: Observed): Failure | undefined {
+function unreportedFailureOf(attempt: Attempt, { nodes, now, timeouts }: Observed): Failure | undefined {
   const node = nodes.find(({ name }) => name === attempt.node);
   const ageMs = now - attempt.startedAt;
-  if (!node || (!node.isReady && now - node.since >= NODE_LOST_MS * patience))
+  if (!node || (!node.isReady && now - node.since >= timeouts.ms(NODE_LOST_MS)))
     return { reason: "NodeLost", message: `Node ${attempt.node} was lost during the build.` };
-  if (!attempt.isAcknowledged && ageMs >= START_TIMEOUT_MS * patience) {
+  if (!attempt.isAcknowledged && ageMs >= timeouts.ms(START_TIMEOUT_MS)) {
     const why = node.report?.message ?? "Run `cluster-os doctor` there.";
     return { reason: "NotStarted", message: `Node ${node.name} did not start the build. ${why}` };
   }

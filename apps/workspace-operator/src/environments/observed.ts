@@ -1,4 +1,5 @@
 import type { SoftwareEnvironmentObject } from "@cluster-os/api";
+import type { Timeouts } from "@cluster-os/std";
 import type { EnvironmentNode } from "./nodes.ts";
 import type { Settings, Source } from "./source.ts";
 import type { HostPod, Jobs } from "./usage.ts";
@@ -25,7 +26,7 @@ export interface Observed {
   readonly bindings: readonly Binding[];
   /** Milliseconds of the wall clock. */
   readonly now: number;
-  readonly patience: number;
+  readonly timeouts: Timeouts;
 }
 
 /** Returns the environment of that name, unless it is deleted or being deleted. */

@@ -37,7 +37,7 @@ export class Observer {
   }
 
   async observe(records: Records, signal: AbortSignal): Promise<Observed> {
-    const { clusterNodes, volumes, clock, patience } = this.#context;
+    const { clusterNodes, volumes, clock, timeouts } = this.#context;
     const { configurations, slurmClusters } = this.#informers;
     // Pods matter only while a version is due to go, so they are listed then and not watched.
     const isDue = records.environments.some(({ versions }) =>
@@ -55,7 +55,7 @@ export class Observer {
       pods,
       bindings: bindingsOf(volumes.store.list()),
       now: Math.floor(clock.wallTime()),
-      patience,
+      timeouts,
     };
   }
 

@@ -62,7 +62,7 @@ function nextRetirement(name: string, version: Version, observed: Observed): Ret
 
 function earliestEnd(name: string, { phase, since }: Retirement, observed: Observed): number {
   const keepMs = phase === "replaced" && liveEnvironment(observed, name) ? observed.settings.keepUnusedMs : 0;
-  return since + Math.max(keepMs, SETTLE_MS * observed.patience);
+  return since + Math.max(keepMs, observed.timeouts.ms(SETTLE_MS));
 }
 
 /** What keeps a version in its phase, as the end of a sentence that starts with "Kept". */
@@ -90,10 +90,10 @@ function keptByJobs(id: string, { lastJobId }: Retirement, { jobs }: Observed): 
     : undefined;
 }
 
-function keptByPods(id: string, { since }: Retirement, { pods, patience }: Observed): string | undefined {
+function keptByPods(id: string, { since }: Retirement, { pods, timeouts }: Observed): string | undefined {
   if (!pods) return "until the pods have been checked";
   const pod = pods.find(
-    ({ createdAt, versions }) => createdAt <= since + SETTLE_MS * patience || versions.includes(id),
+    ({ createdAt, versions }) => createdAt <= since + timeouts.ms(SETTLE_MS) || versions.includes(id),
   );
   return pod && `until the pod ${pod.name} has ended`;
 }

@@ -8,6 +8,7 @@ import {
   type ClusterNodeObject,
 } from "@cluster-os/api";
 import type { AnyObject } from "@cluster-os/kube";
+import type { Timeouts } from "@cluster-os/std";
 
 export interface OperatorPlacement {
   readonly image: string;
@@ -34,7 +35,7 @@ export function placeOperator(nodes: readonly ClusterNodeObject[]): OperatorPlac
 }
 
 /** The counterpart of the chart's deployment.yaml for the other operators. */
-export function operatorDeployment({ image, replicas }: OperatorPlacement, patience: number): AnyObject {
+export function operatorDeployment({ image, replicas }: OperatorPlacement, timeouts: Timeouts): AnyObject {
   const matchLabels = { "app.kubernetes.io/name": NAME, "app.kubernetes.io/part-of": "cluster-os" };
   const labels = { ...matchLabels, ...MANAGED_BY };
   const pod = {
@@ -64,10 +65,10 @@ export function operatorDeployment({ image, replicas }: OperatorPlacement, patie
         key: `node.kubernetes.io/${state}`,
         operator: "Exists",
         effect: "NoExecute",
-        tolerationSeconds: Math.ceil(30 * patience),
+        tolerationSeconds: timeouts.seconds(30),
       })),
     ],
-    containers: [container(image, patience)],
+    containers: [container(image, timeouts)],
     volumes: [{ name: "tmp", emptyDir: {} }],
   };
   return {
@@ -84,15 +85,15 @@ export function operatorDeployment({ image, replicas }: OperatorPlacement, patie
   };
 }
 
-function container(image: string, patience: number): object {
+function container(image: string, timeouts: Timeouts): object {
   const field = (name: string, fieldPath: string): object => ({
     name,
     valueFrom: { fieldRef: { fieldPath } },
   });
   const probe = (path: string, periodSeconds: number): object => ({
     httpGet: { path, port: "http" },
-    periodSeconds: Math.ceil(periodSeconds * patience),
-    timeoutSeconds: Math.ceil(5 * patience),
+    periodSeconds: timeouts.seconds(periodSeconds),
+    timeoutSeconds: timeouts.seconds(5),
   });
   return {
     name: "operator",
@@ -106,7 +107,7 @@ function container(image: string, patience: number): object {
       // The node's own balancer notices a dead API server sooner than the Service does.
       field("KUBERNETES_SERVICE_HOST", "status.hostIP"),
       { name: "KUBERNETES_SERVICE_PORT", value: "7443" },
-      { name: "CLUSTER_OS_PATIENCE", value: String(patience) },
+      { name: "CLUSTER_OS_PATIENCE", value: String(timeouts.scale) },
     ],
     ports: [{ name: "http", containerPort: 8080 }],
     startupProbe: { ...probe("/readyz", 1), failureThreshold: 600 },

@@ -16,7 +16,7 @@ const REAPPLY_MS = 300_000;
 
 /** Runs jupyterhub-operator while a node has the package cluster-os-jupyter, which holds its image. */
 export function addJupyterHubOperator(context: WorkspaceContext): void {
-  const { client, clusterNodes, patience } = context;
+  const { client, clusterNodes, timeouts } = context;
   const controller = context.addController(JUPYTERHUB_OPERATOR_NAME, async (name, signal) => {
     const placement = placeOperator(clusterNodes.store.list());
     if (placement === undefined) {
@@ -25,7 +25,7 @@ export function addJupyterHubOperator(context: WorkspaceContext): void {
       return undefined;
     }
     const options = { fieldManager: WORKSPACE_OPERATOR_NAME, force: true, signal };
-    await client.apply(RESOURCES.deployment, operatorDeployment(placement, patience), options);
+    await client.apply(RESOURCES.deployment, operatorDeployment(placement, timeouts), options);
     return again(REAPPLY_MS);
   });
   const relevant = ({ status }: ClusterNodeObject): unknown =>

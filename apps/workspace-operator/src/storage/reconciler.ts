@@ -57,7 +57,7 @@ export class StorageReconciler {
   }
 
   async reconcile(signal: AbortSignal): Promise<Outcome> {
-    const { sharedFilesystems, clock, rng, patience } = this.#context;
+    const { sharedFilesystems, clock, rng, timeouts } = this.#context;
     const filesystem = sharedFilesystems.store.get(SHARED_FILESYSTEM_NAME);
     if (!filesystem) return this.#createDefault(signal);
     const { metadata } = filesystem;
@@ -83,7 +83,7 @@ export class StorageReconciler {
         timers: this.#timers,
         now: clock.now(),
         wallTime,
-        patience,
+        patience: timeouts.scale,
       },
       rng,
     );
@@ -105,7 +105,7 @@ export class StorageReconciler {
       wallTime,
     });
     await this.#writeStatus(filesystem, this.latest.status, signal);
-    if (recoverFrom.length > 0) return again(RECOVERY_RECHECK_MS);
+    if (recoverFrom.length > 0) return again(timeouts.ms(RECOVERY_RECHECK_MS));
     // A report must not outlive its maximum age in the status.
     const report = state && newestReport(state, nodes, wallTime);
     const ageMs =

@@ -5,6 +5,7 @@ import {
   type EnvironmentBuildReport,
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 import type { EnvironmentNode } from "../../src/environments/nodes.ts";
 import type { Observed } from "../../src/environments/observed.ts";
 import { desiredOf, planRecords } from "../../src/environments/plan.ts";
@@ -61,7 +62,14 @@ export class Model {
       source: sourceOf(object, settings),
     }));
     const usage = { jobs: NO_JOBS, pods: [], bindings: [], ...this.usage };
-    const observed = { ...usage, environments, settings, nodes: this.#nodes, now: this.now, patience: 1 };
+    const observed = {
+      ...usage,
+      environments,
+      settings,
+      nodes: this.#nodes,
+      now: this.now,
+      timeouts: Timeouts.DEFAULT,
+    };
     this.records = Records.parse(JSON.parse(JSON.stringify(planRecords(this.records, observed))));
     this.desired = EnvironmentsDesired.parse(desiredOf(this.records, observed));
     for (const environment of environments) {

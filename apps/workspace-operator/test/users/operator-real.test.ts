@@ -21,7 +21,7 @@ import {
 } from "@cluster-os/api";
 import { KubeClient, resourceOfDefinition, RESOURCES, type AnyObject } from "@cluster-os/kube";
 import { KubeMetrics } from "@cluster-os/kube/metrics";
-import { describeError, seededRng, silentLogger } from "@cluster-os/std";
+import { describeError, seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
 import { asServer, connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
@@ -62,13 +62,12 @@ describe("users: the operator with its own permissions, on a real API server", f
     );
     admin = new KubeClient(await connectAs(api, "admin"));
     agent = new KubeClient(await connectAs(api, agentUser("n-a"), AGENTS_GROUP));
-    operator = new KubeClient(await connectAs(api, WORKSPACE_OPERATOR_USER));
+    operator = new KubeClient(await connectAs(api, WORKSPACE_OPERATOR_USER), { timeouts: new Timeouts(10) });
     const context = createContext({
       client: operator,
       metrics: new KubeMetrics(),
       identity: "test",
       listen: { port: 0, host: "127.0.0.1" },
-      patience: 10,
       onLost: () => undefined,
       clock: systemClock,
       rng: seededRng(5),

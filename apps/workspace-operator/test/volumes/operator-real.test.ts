@@ -9,7 +9,7 @@ import {
 } from "@cluster-os/api";
 import { KubeClient, type ConfigMap } from "@cluster-os/kube";
 import { KubeMetrics } from "@cluster-os/kube/metrics";
-import { silentLogger, type LogFields, type Logger } from "@cluster-os/std";
+import { silentLogger, Timeouts, type LogFields, type Logger } from "@cluster-os/std";
 import { systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import type { ApiServer } from "@cluster-os/tools/api-server";
 import { connectAs, requireKubectlSuccess, startCluster } from "@cluster-os/tools/cluster";
@@ -68,7 +68,7 @@ describe("the life of a volume, with the chart's permissions on a real API serve
       return this.skip();
     }
     api = started;
-    client = new KubeClient(await connectAs(api, WORKSPACE_OPERATOR_USER));
+    client = new KubeClient(await connectAs(api, WORKSPACE_OPERATOR_USER), { timeouts: new Timeouts(4) });
     const record = (message: string, fields?: LogFields) =>
       void logged.push(`${message} ${JSON.stringify(fields)}`);
     const logger: Logger = { ...silentLogger, warn: record, error: record, child: () => logger };
@@ -77,7 +77,6 @@ describe("the life of a volume, with the chart's permissions on a real API serve
       metrics: new KubeMetrics(),
       identity: "test",
       listen: { port: 0, host: "127.0.0.1" },
-      patience: 4,
       onLost: (error) => record(error.message),
       clock: systemClock,
       rng: systemRng,

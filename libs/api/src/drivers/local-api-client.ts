@@ -1,6 +1,7 @@
 import { request } from "node:http";
 import { basename, dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
+import { Timeouts } from "@cluster-os/std";
 import type { z } from "zod";
 import type { ClusterStatus, MemberList } from "../cli-output.ts";
 import type { FirewallReport } from "../firewall.ts";
@@ -52,7 +53,9 @@ export interface LocalApiClientOptions {
   readonly rootSocketPath?: string;
   /** The timeout of one call. Defaults to 5 s. Calls that involve other nodes have longer timeouts. */
   readonly timeoutMs?: number;
-  /** The multiplier for all timeouts (`timeoutScale`). Defaults to 1. */
+  /** Scales all timeouts, including `timeoutMs`. */
+  readonly timeouts?: Timeouts;
+  /** @deprecated Use `timeouts`. */
   readonly patience?: number;
 }
 
@@ -63,14 +66,14 @@ export interface LocalApiClientOptions {
 export class LocalApiClient {
   readonly #socketPaths: Readonly<Record<LocalApiAccess, string>>;
   readonly #timeoutMs: number;
-  readonly #timeoutScale: number;
+  readonly #timeouts: Timeouts;
 
   constructor(options: LocalApiClientOptions = {}) {
     const group = options.socketPath ?? LOCAL_API_SOCKET;
     const root = options.rootSocketPath ?? join(dirname(group), basename(LOCAL_API_ROOT_SOCKET));
     this.#socketPaths = { group, root };
     this.#timeoutMs = options.timeoutMs ?? 5000;
-    this.#timeoutScale = options.patience ?? 1;
+    this.#timeouts = options.timeouts ?? new Timeouts(options.patience);
   }
 
   status(signal?: AbortSignal): Promise<NodeStatus> {
@@ -190,7 +193,7 @@ export class LocalApiClient {
       readonly timeoutMs?: number;
     },
   ): Promise<z.output<Answer>> {
-    const timeoutMs = (options.timeoutMs ?? this.#timeoutMs) * this.#timeoutScale;
+    const timeoutMs = this.#timeouts.ms(options.timeoutMs ?? this.#timeoutMs);
     const timeout = AbortSignal.timeout(timeoutMs);
     const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout;
     let reply: { readonly status: number; readonly body: string };

@@ -1,4 +1,5 @@
 import { buffer } from "node:stream/consumers";
+import { Timeouts } from "@cluster-os/std";
 import { type AnyObject, keyOf, type KubeObject, type ObjectList, type ObjectName } from "../object.ts";
 import { apiVersionOf, pathOf, type Resource } from "../resource.ts";
 import type { Connection } from "./connection.ts";
@@ -89,9 +90,11 @@ export interface RequestReport {
 }
 
 export interface KubeClientOptions {
-  /** The timeout of one call, in milliseconds. Default 30 s. */
+  /** The timeout of one call, in milliseconds. Default: 30 s, scaled. */
   readonly timeoutMs?: number;
-  /** The node's timeout scale. It multiplies the watch duration of this client's informers. Default 1. */
+  /** Scales the default timeouts of this client, and of the informers, electors and event recorders that use it. */
+  readonly timeouts?: Timeouts;
+  /** @deprecated Use `timeouts`. */
   readonly patience?: number;
   readonly userAgent?: string;
   /** Replaces the client's own connections. It must also authenticate the requests. */
@@ -105,7 +108,7 @@ export interface KubeClientOptions {
  * {@link KubeError}, except that a call aborted by the caller throws the signal's reason.
  */
 export class KubeClient implements Disposable {
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   readonly #transport: HttpTransport;
   readonly #options: KubeClientOptions;
   readonly #host: string;
@@ -113,8 +116,13 @@ export class KubeClient implements Disposable {
   constructor(connection: Connection, options: KubeClientOptions = {}) {
     this.#transport = options.transport ?? new Transport(connection, options.userAgent ?? "cluster-os");
     this.#options = options;
-    this.patience = options.patience ?? 1;
+    this.timeouts = options.timeouts ?? new Timeouts(options.patience);
     this.#host = new URL(connection.server).host;
+  }
+
+  /** @deprecated Use `timeouts`. */
+  get patience(): number {
+    return this.timeouts.scale;
   }
 
   get<T extends KubeObject>(resource: Resource<T>, ref: ObjectName, options?: CallOptions): Promise<T> {
@@ -267,7 +275,7 @@ export class KubeClient implements Disposable {
   }
 
   #timeoutMs(options: CallOptions): number {
-    return options.timeoutMs ?? this.#options.timeoutMs ?? 30_000;
+    return options.timeoutMs ?? this.#options.timeoutMs ?? this.timeouts.ms(30_000);
   }
 
   #explain(operation: string, cause: unknown, signal: AbortSignal | undefined, deadline: Deadline): unknown {

@@ -248,8 +248,8 @@ export class Informer<T extends KubeObject> implements AsyncDisposable {
   #watchTimes(): { readonly watchMs: number; readonly inactivityMs: number } {
     const { client, watchMs, inactivityMs } = this.#options;
     const short = {
-      watchMs: watchMs ?? 20_000 * client.patience,
-      inactivityMs: inactivityMs ?? 25_000 * client.patience,
+      watchMs: watchMs ?? client.timeouts.ms(20_000),
+      inactivityMs: inactivityMs ?? client.timeouts.ms(25_000),
     };
     const isShared = watchMs === undefined && inactivityMs === undefined;
     if (!isShared || WatchGroup.of(client).join(this.#member)) return short;

@@ -273,7 +273,7 @@ export class LeaderElector {
 
   async #release(): Promise<void> {
     const { client, clock, namespace, name, identity } = this.#options;
-    const call = { timeoutMs: 3000 * client.patience };
+    const call = { timeoutMs: client.timeouts.ms(3000) };
     const release = async (lease: Lease | undefined): Promise<void> => {
       if (lease?.spec?.holderIdentity !== identity) return;
       const released = planRelease(lease, clock.wallTime(), this.#times.leaseMs);

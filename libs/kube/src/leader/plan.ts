@@ -1,4 +1,4 @@
-import type { Instant } from "@cluster-os/std";
+import type { Instant, Timeouts } from "@cluster-os/std";
 import { type Lease, microTime } from "../well-known.ts";
 
 export interface ElectionTimes {
@@ -23,14 +23,14 @@ export const OPERATOR_ELECTION_TIMES: ElectionTimes = {
   renewMs: 4000,
 };
 
-/** Multiplies `times` by the timeout scale. */
-export function patientElection(patience: number, times = ELECTION_TIMES): ElectionTimes {
+/** Scales every duration of `times`. */
+export function scaledElection(timeouts: Timeouts, times = ELECTION_TIMES): ElectionTimes {
   const { leaseMs, renewDeadlineMs, retryMs, renewMs } = times;
   return {
-    leaseMs: leaseMs * patience,
-    renewDeadlineMs: renewDeadlineMs * patience,
-    retryMs: retryMs * patience,
-    ...(renewMs !== undefined && { renewMs: renewMs * patience }),
+    leaseMs: timeouts.ms(leaseMs),
+    renewDeadlineMs: timeouts.ms(renewDeadlineMs),
+    retryMs: timeouts.ms(retryMs),
+    ...(renewMs !== undefined && { renewMs: timeouts.ms(renewMs) }),
   };
 }
 

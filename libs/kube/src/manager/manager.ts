@@ -126,6 +126,7 @@ export class Manager {
   async #elect(): Promise<void> {
     const { elector, metrics } = this.#options;
     if (elector === undefined) return;
+    metrics?.leads(elector.name, false);
     elector.start();
     await elector.elected();
     metrics?.leads(elector.name, true);

@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { Timeouts } from "@cluster-os/std";
 
 /** An operator's settings, from its arguments and environment. */
 export interface OperatorSettings {
@@ -7,8 +8,7 @@ export interface OperatorSettings {
   /** The port for /healthz, /readyz and /metrics. */
   readonly port: number;
   readonly logLevel: string;
-  /** The timeout scale. */
-  readonly patience: number;
+  readonly timeouts: Timeouts;
   /** The pod's name, or the operator's name if POD_NAME is not set. */
   readonly candidate: string;
   /** The name of the Kubernetes Node, if NODE_NAME is set. */
@@ -50,7 +50,7 @@ export function operatorSettings(
     ...(kubeconfig !== undefined && { kubeconfig }),
     port: portOf(values.port),
     logLevel,
-    patience: patienceOf(environment["CLUSTER_OS_PATIENCE"] ?? "1"),
+    timeouts: timeoutsOf(environment["CLUSTER_OS_PATIENCE"] ?? "1"),
     candidate: environment["POD_NAME"] ?? name,
     ...(environment["NODE_NAME"] && { node: environment["NODE_NAME"] }),
   };
@@ -62,8 +62,8 @@ function portOf(text: string): number {
   throw new Error(`--port is a number from 0 (a free one) to 65535, not "${text}"`);
 }
 
-function patienceOf(text: string): number {
-  const patience = Number(text);
-  if (patience >= 1 && Number.isFinite(patience)) return patience;
+function timeoutsOf(text: string): Timeouts {
+  const scale = Number(text);
+  if (scale >= 1 && Number.isFinite(scale)) return new Timeouts(scale);
   throw new Error(`CLUSTER_OS_PATIENCE is a number of at least 1, not "${text}"`);
 }

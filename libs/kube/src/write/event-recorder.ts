@@ -66,11 +66,12 @@ export class EventRecorder {
     // Events of cluster-scoped objects go into the default namespace.
     const namespace = occurrence.regarding.namespace ?? "default";
     const { name } = write;
+    const call = { timeoutMs: client.timeouts.ms(5000) };
     const series = write.kind === "repeat" ? { count: write.count, lastObservedTime: at } : undefined;
     if (series !== undefined) {
       // The API deletes events after an hour, and the first write may have failed. In both cases, create the event below.
       const exists = await client
-        .patch(RESOURCES.event, { name, namespace }, { series }, { timeoutMs: 5000 })
+        .patch(RESOURCES.event, { name, namespace }, { series }, call)
         .then(() => true)
         .catch(when<boolean>((error) => error.isNotFound, false));
       if (exists) return;
@@ -86,6 +87,6 @@ export class EventRecorder {
       note: occurrence.note.slice(0, 1024),
       ...(series !== undefined && { series }),
     };
-    await client.create(RESOURCES.event, event, { timeoutMs: 5000 });
+    await client.create(RESOURCES.event, event, call);
   }
 }

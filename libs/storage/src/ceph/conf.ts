@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import { daemonName, MONITOR_PORT } from "./entities.ts";
 import type { CephLayout } from "./layout.ts";
 
@@ -6,7 +7,7 @@ export interface CephConfInput {
   readonly node: { readonly name: string; readonly address: string };
   readonly monitorAddresses: readonly string[];
   readonly layout: CephLayout;
-  /** Multiplies the times after which an unresponsive daemon counts as dead. */
+  /** The timeout scale. It multiplies the times after which an unresponsive daemon counts as dead. */
   readonly patience: number;
 }
 
@@ -20,7 +21,7 @@ export function monitorHosts(addresses: readonly string[]): string {
 
 /** ceph.conf for a small node that also runs jobs. Every daemon listens on the mesh address only. */
 export function renderCephConf({ fsid, node, monitorAddresses, layout, patience }: CephConfInput): string {
-  const seconds = (base: number): number => Math.ceil(base * patience);
+  const timeouts = new Timeouts(patience);
   const sections: Record<string, Record<string, string | number | boolean>> = {
     global: {
       fsid,
@@ -49,27 +50,27 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       mon_data_avail_warn: 10,
       mon_data_avail_crit: 1,
       // With Ceph's default timeouts, the loss of one node stalls the file system for two minutes.
-      mon_lease: seconds(3),
-      mon_election_timeout: seconds(3),
+      mon_lease: timeouts.seconds(3),
+      mon_election_timeout: timeouts.seconds(3),
       mon_tick_interval: 2,
       mon_client_ping_interval: 2,
-      mon_client_ping_timeout: seconds(6),
-      mon_client_hunt_interval: seconds(1),
+      mon_client_ping_timeout: timeouts.seconds(6),
+      mon_client_hunt_interval: timeouts.seconds(1),
       // A client that backs off for longer than mds_reconnect_timeout misses a failover, and is evicted.
       mon_client_hunt_interval_max_multiple: 3,
-      mon_mgr_beacon_grace: seconds(15),
+      mon_mgr_beacon_grace: timeouts.seconds(15),
       mgr_stats_period: 2,
       osd_heartbeat_interval: 2,
-      osd_heartbeat_grace: seconds(10),
+      osd_heartbeat_grace: timeouts.seconds(10),
       osd_mon_report_interval: 2,
       mon_osd_adjust_heartbeat_grace: false,
       // With fewer than three OSDs there are too few peers to report a dead one, so only its missing beacon shows the failure.
       osd_beacon_report_interval: 10,
-      mon_osd_report_timeout: seconds(40),
+      mon_osd_report_timeout: timeouts.seconds(40),
       mds_beacon_interval: 2,
-      mds_beacon_grace: seconds(10),
-      mds_beacon_mon_down_grace: seconds(5),
-      mds_reconnect_timeout: seconds(10),
+      mds_beacon_grace: timeouts.seconds(10),
+      mds_beacon_mon_down_grace: timeouts.seconds(5),
+      mds_reconnect_timeout: timeouts.seconds(10),
       mds_tick_interval: 1,
     },
     mon: {

@@ -1,5 +1,6 @@
 /** Decisions about a mount: whose fault it is when it does not work, and when to replace it. */
 import type { StorageMountState } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 
 /** The result of a `stat` of the mount point. "disconnected" is a FUSE mount whose process is gone. */
 export type MountProbe = "ok" | "hanging" | "error" | "disconnected";
@@ -17,6 +18,7 @@ export interface MountFailure {
   readonly brokenForMs: number;
   /** How much of that time, up to now, Ceph has been serving or has been rejecting this node's key. */
   readonly unexplainedForMs: number;
+  /** The timeout scale. */
   readonly patience: number;
 }
 
@@ -32,13 +34,14 @@ export function evaluateBrokenMount({
   unexplainedForMs,
   patience,
 }: MountFailure): MountDecision {
+  const timeouts = new Timeouts(patience);
   if (probe === "disconnected") return { state: "MountFailed", replace: true };
-  if (unexplainedForMs >= OWN_FAULT_MS * patience)
+  if (unexplainedForMs >= timeouts.ms(OWN_FAULT_MS))
     return {
       state: "MountFailed",
-      replace: probe === "error" || unexplainedForMs >= HANG_LIMIT_MS * patience,
+      replace: probe === "error" || unexplainedForMs >= timeouts.ms(HANG_LIMIT_MS),
     };
-  return { state: brokenForMs >= STALL_MS * patience ? "Unavailable" : undefined, replace: false };
+  return { state: brokenForMs >= timeouts.ms(STALL_MS) ? "Unavailable" : undefined, replace: false };
 }
 
 /** @param failures the mount attempts in a row that failed although Ceph was serving */

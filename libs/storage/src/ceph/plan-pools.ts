@@ -1,4 +1,5 @@
 import { CEPH_FILESYSTEM_NAME } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 import { DATA_POOL, METADATA_POOL } from "./entities.ts";
 import { filesystemOf, isClean, pgIs } from "./health.ts";
 import { isOutgoing, type OsdView } from "./osds.ts";
@@ -36,14 +37,14 @@ export function fullRatioFor(smallestOsdBytes: number): number {
 }
 
 /** Creates the pools and the file system once an OSD runs, and keeps their settings in step with the OSDs. */
-export function planPools(ceph: CephSnapshot, osds: readonly OsdView[], patience: number): CephCommand[] {
+export function planPools(ceph: CephSnapshot, osds: readonly OsdView[], timeoutScale: number): CephCommand[] {
   const running = osds.filter((osd) => osd.up && !isOutgoing(osd));
   if (running.length === 0) return [];
   return [
     ...planRatios(ceph, osds),
     ...planPool(ceph, osds, METADATA_POOL, METADATA_PGS),
     ...planPool(ceph, osds, DATA_POOL, dataPgsFor(running.length)),
-    ...planFilesystem(ceph, patience),
+    ...planFilesystem(ceph, new Timeouts(timeoutScale)),
   ];
 }
 
@@ -77,16 +78,16 @@ function planPool(ceph: CephSnapshot, osds: readonly OsdView[], name: string, pg
   return pool.pg_num_target < pgs && isClean(ceph) ? [set("pg_num", pgs)] : [];
 }
 
-function planFilesystem({ filesystems, monitors }: CephSnapshot, patience: number): CephCommand[] {
+function planFilesystem({ filesystems, monitors }: CephSnapshot, timeouts: Timeouts): CephCommand[] {
   const fs_name = CEPH_FILESYSTEM_NAME;
   const filesystem = filesystemOf(filesystems);
   // Without `force`, Ceph rejects a metadata pool that is not empty.
   if (filesystem === undefined)
     return [cephCommand("fs new", { fs_name, metadata: METADATA_POOL, data: DATA_POOL })];
   const settings = [
-    ["session_timeout", Math.ceil(30 * patience)],
+    ["session_timeout", timeouts.seconds(30)],
     // An evicted node's open files fail. Jobs must get through a network outage of two minutes, and TCP's backoff after it.
-    ["session_autoclose", Math.max(240, Math.ceil(60 * patience))],
+    ["session_autoclose", Math.max(240, timeouts.seconds(60))],
     ["standby_count_wanted", monitors.mons.length > 1 ? 1 : 0],
   ] as const;
   return settings

@@ -28,6 +28,7 @@ export function isLedBy({ status }: CephSnapshot, { fsid, node }: StorageNodeSpe
 export interface PlanOptions {
   /** How long {@link isOutdated} has been true. */
   readonly outdatedForMs: number;
+  /** The timeout scale. */
   readonly patience: number;
   /** How long both the monitor map and the desired monitors have been as they are. */
   readonly monitorsUnchangedForMs: number;

@@ -87,7 +87,7 @@ function mayHoldData(node: StorageNode, seen: Observations): boolean {
   const { name, storage } = node;
   if (node.membership !== "member") return false;
   if (node.isUp)
-    return storage ? storage.stale === true : !seen.hasLasted("up", name, REPORT_MS * seen.patience);
+    return storage ? storage.stale === true : !seen.hasLasted("up", name, seen.timeouts.ms(REPORT_MS));
   // The package may have been installed after the snapshot, however long the node has been off.
   if (!storage && node.hasEverReported) return true;
   return !seen.hasLasted("down", name);

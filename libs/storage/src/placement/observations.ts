@@ -5,6 +5,7 @@ import {
   type StorageMember,
   type StorageOsdReport,
 } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 import type { StorageNode } from "./node.ts";
 import type { PlacementInput } from "./placement.ts";
 import { actsAsMonitor, isStoring, type PlacementState } from "./state.ts";
@@ -25,6 +26,7 @@ export interface LeaderReport {
 
 /** The input, and the values derived from it. */
 export interface Observations extends PlacementInput {
+  readonly timeouts: Timeouts;
   readonly node: (name: string) => StorageNode | undefined;
   /** The newest report on Ceph, if it is recent. */
   readonly report: LeaderReport | undefined;
@@ -37,14 +39,16 @@ export function observe(input: PlacementInput): Observations {
   const newest = input.state && newestReport(input.state, input.nodes, input.wallTime);
   const report = newest?.isRecent && !input.spec.disabled ? newest : undefined;
   const facts = factsOf(input, nodes, report?.cluster);
-  const timers: Timers = advanceTimers(input.timers, facts, input.now, MAX_GAP_MS * input.patience);
+  const timeouts = new Timeouts(input.patience);
+  const timers: Timers = advanceTimers(input.timers, facts, input.now, timeouts.ms(MAX_GAP_MS));
   const replaceAfterMs = (durationSeconds(input.spec.replaceAfter) ?? Infinity) * 1000;
   const graceMs = (fact: Fact, name: string): number =>
     (fact === "osd-down" || fact === "monitor-down") && nodes.get(name)?.isUp
-      ? Math.max(replaceAfterMs, DAEMON_START_MS * input.patience)
+      ? Math.max(replaceAfterMs, timeouts.ms(DAEMON_START_MS))
       : replaceAfterMs;
   return {
     ...input,
+    timeouts,
     timers,
     report,
     node: (name) => nodes.get(name),

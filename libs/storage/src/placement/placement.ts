@@ -19,6 +19,7 @@ export interface PlacementInput {
   readonly timers: Timers;
   readonly now: Instant;
   readonly wallTime: number;
+  /** The timeout scale. */
   readonly patience: number;
 }
 

@@ -21,7 +21,7 @@ export const openAccountsRole: OpenRole = (context) =>
         watchConfig: () => context.watch(RESOURCES.configMap, slurmConfigName(SLURM_CLUSTER_NAME)),
         nodeName: async (signal) => (await context.self(signal)).name,
       }),
-      host: systemHost(context.timeoutScale),
+      host: systemHost(context.timeouts),
       clock: context.clock,
       logger: context.logger,
     }),

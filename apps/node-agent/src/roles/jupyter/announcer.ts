@@ -13,7 +13,7 @@ const RETRY_MS = 15_000;
 /** How often the name of a running Avahi is checked. */
 const CHECK_MS = 15_000;
 
-type AnnouncerContext = Pick<RoleContext, "self" | "clock" | "logger" | "timeoutScale">;
+type AnnouncerContext = Pick<RoleContext, "self" | "clock" | "logger" | "timeouts">;
 export type AnnouncerStatus = Pick<JupyterNodeStatus, "mdns" | "message">;
 
 const FAILED: AnnouncerStatus = {
@@ -57,13 +57,13 @@ export class Announcer {
   }
 
   async #reconcile(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<void> {
-    const { clock, logger, timeoutScale } = this.#context;
+    const { clock, logger, timeouts } = this.#context;
     const elected = spec !== undefined && isElected(await this.#probeCandidates(spec, signal));
     const unit = await this.#host.unitState(MDNS_UNIT, signal);
     const isRunning = unit === "active" || unit === "activating";
     this.#outcome = nextOutcome(this.#outcome, elected, clock.now());
     this.#isYielding = isRunning && !elected;
-    if (spec && shouldAnnounce(this.#outcome, isRunning, clock.now(), timeoutScale))
+    if (spec && shouldAnnounce(this.#outcome, isRunning, clock.now(), timeouts))
       return isRunning ? this.#check(signal) : this.#start(FAILED, signal);
     if (isRunning) {
       await this.#host.controlUnit("stop", MDNS_UNIT, signal);
@@ -80,7 +80,7 @@ export class Announcer {
     const self = (this.#name ??= (await this.#context.self(signal)).name);
     const candidates = announcers.map(({ name }) => name);
     if (!candidates.includes(self)) return { self, candidates, reachable: [], reachesProxy: false };
-    const timeoutMs = PROBE_TIMEOUT_MS * this.#context.timeoutScale;
+    const timeoutMs = this.#context.timeouts.ms(PROBE_TIMEOUT_MS);
     const others = announcers.filter(({ name }) => name !== self);
     // If the first of the others responds, the rest cannot change the outcome.
     const [first] = others;

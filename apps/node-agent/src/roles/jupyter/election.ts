@@ -1,5 +1,5 @@
 /** Elects the node that announces cluster-os.local. It needs no API: each candidate probes the other candidates' front doors. */
-import type { Instant } from "@cluster-os/std";
+import type { Instant, Timeouts } from "@cluster-os/std";
 
 /** A node that yields is quicker than one that takes over, so that the two do not compete for the name. */
 const TAKE_OVER_MS = 10_000;
@@ -34,8 +34,8 @@ export function shouldAnnounce(
   outcome: Outcome,
   isAnnouncing: boolean,
   now: Instant,
-  timeoutScale: number,
+  timeouts: Timeouts,
 ): boolean {
-  const hasLasted = now - outcome.since >= (outcome.isElected ? TAKE_OVER_MS : YIELD_MS) * timeoutScale;
+  const hasLasted = now - outcome.since >= timeouts.ms(outcome.isElected ? TAKE_OVER_MS : YIELD_MS);
   return hasLasted ? outcome.isElected : isAnnouncing;
 }

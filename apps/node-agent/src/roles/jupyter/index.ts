@@ -1,4 +1,4 @@
-import { JUPYTER_PACKAGE_PATH, JupyterNodeStatus } from "@cluster-os/api";
+import { JUPYTER_PACKAGE_PATH, JUPYTER_RUN_DIRECTORY, JupyterNodeStatus } from "@cluster-os/api";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { NodeRole, RoleContext } from "../role.ts";
 import { jupyterHost } from "./drivers/host.ts";
@@ -11,5 +11,5 @@ export async function openJupyterRole(context: RoleContext): Promise<NodeRole | 
   const file = await readFileIfExists(JUPYTER_PACKAGE_PATH);
   if (!file) return undefined;
   const { operatorImage } = Package.parse(JSON.parse(file.toString("utf8")));
-  return new JupyterRole(context, jupyterHost(), operatorImage);
+  return new JupyterRole(context, jupyterHost(JUPYTER_RUN_DIRECTORY, context.timeouts), operatorImage);
 }

@@ -1,7 +1,14 @@
 import { readSlurmLease } from "@cluster-os/api";
 import type { FencerStatus } from "@cluster-os/fencer";
 import { distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
-import { CHANGE_FIELD, describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
+import {
+  CHANGE_FIELD,
+  describeError,
+  type Clock,
+  type Instant,
+  type Logger,
+  type Timeouts,
+} from "@cluster-os/std";
 import type { ConfigAction } from "./configuration.ts";
 import { planController, type ControllerAction, type ControllerObserved } from "./controller.ts";
 import type { DatabaseAction } from "./database.ts";
@@ -58,6 +65,7 @@ export interface Outcome {
 export interface ControllerRoleOptions {
   readonly driver: ControllerDriver;
   readonly state: SlurmState;
+  readonly timeouts: Timeouts;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -180,7 +188,7 @@ export class ControllerRole {
     const isFresh = clock.now() - this.#renewedAt < renewalMs(leaseSeconds);
     if (isFresh && this.#scope === "controller") return;
     const observed = await this.#observeFencing(signal);
-    const scope = renewalScope(observed, desired, stalledMs);
+    const scope = renewalScope(observed, desired, stalledMs, this.#options.timeouts);
     // slurmctld may start as soon as the state is in place, without waiting for the next renewal.
     if (scope === "nothing" || (scope === "lease" && isFresh)) return;
     // Read before the renewal, so that any later delay shortens the time that is granted.
@@ -256,7 +264,7 @@ export class ControllerRole {
       case "take-over":
         return state.lead(action.nomination);
       case "save-state":
-        return state.save(AbortSignal.any([signal, AbortSignal.timeout(SAVE_MS)]));
+        return state.save(this.#options.timeouts.signal(SAVE_MS, signal));
       case "release-state":
         return state.release();
       case "give-lease-back":

@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import type { ControllerObserved } from "./controller.ts";
 import type { DesiredController } from "./desired.ts";
 import { replicaRoleIn, type StateObserved } from "./state.ts";
@@ -21,12 +22,15 @@ export function renewalScope(
   observed: FencingObserved,
   desired: DesiredController | undefined,
   stalledMs: number,
+  timeouts = Timeouts.DEFAULT,
 ): RenewalScope {
   if (!desired) return "nothing";
   const { epoch, isReleaseWanted } = desired.lease;
   if (replicaRoleIn(epoch, observed.state) === "outvoted") return "nothing";
   if (!isReleaseWanted && mayRun(observed, epoch)) return "controller";
-  return stalledMs < Math.max(PROGRESS_TIMEOUT_MS, 3000 * desired.leaseSeconds) ? "lease" : "nothing";
+  return stalledMs < Math.max(timeouts.ms(PROGRESS_TIMEOUT_MS), 3000 * desired.leaseSeconds)
+    ? "lease"
+    : "nothing";
 }
 
 /**

@@ -23,8 +23,12 @@ const STOP_MS = 4000;
 /** Resolves to undefined on a node without the package cluster-os-slurm. */
 export async function openSlurmRole(context: RoleContext): Promise<NodeRole | undefined> {
   if (!(await hasSlurm())) return undefined;
-  const driver = slurmDriver(context.logger);
-  return slurmRole(context, { driver, host: new CheckedHost(), state: openSlurmState(context) });
+  const driver = slurmDriver(context.logger, context.timeouts);
+  return slurmRole(context, {
+    driver,
+    host: new CheckedHost("/", context.timeouts),
+    state: openSlurmState(context),
+  });
 }
 
 export function slurmRole(context: RoleContext, { driver, host, state }: SlurmDrivers): NodeRole {

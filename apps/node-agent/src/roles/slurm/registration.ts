@@ -1,5 +1,5 @@
 import type { SlurmNodeStatus } from "@cluster-os/api";
-import type { Instant } from "@cluster-os/std";
+import type { Instant, Timeouts } from "@cluster-os/std";
 import type { NodeQueryResult } from "./node-query.ts";
 
 /** How slurmd is made to register its node and its jobs again. Only a reload keeps slurmd available throughout. */
@@ -24,7 +24,7 @@ const AFTER_OUTAGE_MS = 60_000;
  * Without this, a node that was marked down would stay down, and jobs that ended in a failover or a reboot would keep their resources.
  */
 export class RegistrationWatch {
-  readonly #timeoutScale: number;
+  readonly #timeouts: Timeouts;
   /** Since when slurmctld has shown this node as unknown or down, although slurmd runs. */
   #forgottenSince: Instant | undefined;
   /** Whether the last response showed this node as registered. */
@@ -47,9 +47,8 @@ export class RegistrationWatch {
   /** Reloads since the boot, and since when the next one is awaited. Undefined once slurmctld has shown the node without jobs. */
   #afterBoot: { readonly reloads: number; readonly since?: Instant } | undefined;
 
-  /** `timeoutScale`: the multiplier for timeouts on a slow node. */
-  constructor(timeoutScale: number) {
-    this.#timeoutScale = timeoutScale;
+  constructor(timeouts: Timeouts) {
+    this.#timeouts = timeouts;
   }
 
   /** Whether slurmctld responds, and shows this node as unknown or down. */
@@ -104,7 +103,7 @@ export class RegistrationWatch {
 
   due(now: Instant): Registration | undefined {
     if (this.#isDropped) return "restart-unit";
-    const waitMs = FORGOTTEN_MS * this.#timeoutScale * 2 ** Math.min(this.#restarts, FORGOTTEN_DOUBLINGS);
+    const waitMs = this.#timeouts.ms(FORGOTTEN_MS) * 2 ** Math.min(this.#restarts, FORGOTTEN_DOUBLINGS);
     if (this.#forgottenSince !== undefined && now - this.#forgottenSince >= waitMs) return "restart-unit";
     const areJobsDue = this.#isDueAfterFailover(now) || this.#isDueAfterBoot(now);
     return areJobsDue || this.#missedPing === "due" ? "reload-unit" : undefined;
@@ -127,12 +126,12 @@ export class RegistrationWatch {
   }
 
   #isDueAfterFailover(now: Instant): boolean {
-    return this.#changedSince !== undefined && now - this.#changedSince >= JOBS_COUNT_MS * this.#timeoutScale;
+    return this.#changedSince !== undefined && now - this.#changedSince >= this.#timeouts.ms(JOBS_COUNT_MS);
   }
 
   #isDueAfterBoot(now: Instant): boolean {
     const { reloads = 0, since } = this.#afterBoot ?? {};
-    return since !== undefined && now - since >= JOBS_COUNT_MS * this.#timeoutScale * 2 ** reloads;
+    return since !== undefined && now - since >= this.#timeouts.ms(JOBS_COUNT_MS) * 2 ** reloads;
   }
 }
 

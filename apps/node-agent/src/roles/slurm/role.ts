@@ -42,7 +42,7 @@ export interface SlurmDriver extends ControllerDriver, SlurmQueries {
 
 export interface SlurmRoleOptions extends Pick<
   RoleContext,
-  "self" | "selfChanged" | "notReadyForJobs" | "readinessChanged" | "timeoutScale" | "clock" | "logger"
+  "self" | "selfChanged" | "notReadyForJobs" | "readinessChanged" | "timeouts" | "clock" | "logger"
 > {
   readonly kube: SlurmKube;
   readonly driver: SlurmDriver;
@@ -86,7 +86,7 @@ export class SlurmRole {
   constructor(options: SlurmRoleOptions) {
     this.#options = options;
     this.#controller = new ControllerRole(options);
-    this.#registration = new RegistrationWatch(options.timeoutScale);
+    this.#registration = new RegistrationWatch(options.timeouts);
     this.#status = new SlurmStatus({ ...options, registration: this.#registration });
   }
 

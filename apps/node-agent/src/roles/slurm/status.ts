@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { SlurmNodeStatus } from "@cluster-os/api";
-import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
+import { describeError, type Clock, type Instant, type Logger, type Timeouts } from "@cluster-os/std";
 import type { ControllerObserved } from "./controller.ts";
 import type { DesiredController, DesiredSlurm } from "./desired.ts";
 import { isIdle, type NodeQueryResult } from "./node-query.ts";
@@ -26,7 +26,7 @@ export interface SlurmQueries {
 export interface SlurmStatusOptions {
   readonly driver: SlurmQueries;
   readonly registration: RegistrationWatch;
-  readonly timeoutScale: number;
+  readonly timeouts: Timeouts;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -60,7 +60,7 @@ export function activityOf(objects: SlurmObjects | undefined): unknown {
 export class SlurmStatus {
   readonly #options: SlurmStatusOptions;
   readonly #views = new QuerySchedule({ busyMs: VIEW_MS, idleMs: 120_000, settleMs: 10_000 });
-  readonly #manages = new QuerySchedule({ busyMs: 5000, idleMs: 60_000, settleMs: 4000 });
+  readonly #manages: QuerySchedule;
   #startedAt: Instant | undefined;
   #viewedAt: Instant = -Infinity;
   #unreachableSince: Instant | undefined;
@@ -73,6 +73,13 @@ export class SlurmStatus {
 
   constructor(options: SlurmStatusOptions) {
     this.#options = options;
+    const { timeouts } = options;
+    const busyMs = timeouts.ms(5000);
+    this.#manages = new QuerySchedule({
+      busyMs,
+      idleMs: Math.max(60_000, busyMs),
+      settleMs: timeouts.ms(4000),
+    });
   }
 
   /** Undefined until it is known. */
@@ -103,7 +110,8 @@ export class SlurmStatus {
       ...(this.#view && { view: this.#view }),
       controllerView: this.#controllerView,
     };
-    const isSettling = this.#report === undefined && now - this.#startedAt < SETTLE_MS;
+    const isSettling =
+      this.#report === undefined && now - this.#startedAt < this.#options.timeouts.ms(SETTLE_MS);
     if (isSettling && !isReportComplete(observed)) return now + STATUS_MS;
     this.#report = slurmReport(observed);
     return dueAt;
@@ -114,7 +122,7 @@ export class SlurmStatus {
     now: Instant,
     signal: AbortSignal,
   ): Promise<Instant> {
-    const { registration, timeoutScale } = this.#options;
+    const { registration, timeouts } = this.#options;
     if (!desired || node.units["slurmd.service"] !== "active") {
       registration.stopped();
       [this.#unreachableSince, this.#view] = [undefined, undefined];
@@ -127,7 +135,7 @@ export class SlurmStatus {
       registration.record(result, desired.controllerEpoch, now);
       this.#views.queried(now, typeof result !== "string" && isIdle(result));
       this.#unreachableSince = result === "silence" ? (this.#unreachableSince ?? now) : undefined;
-      const isOutage = now - (this.#unreachableSince ?? now) >= OUTAGE_MS * timeoutScale;
+      const isOutage = now - (this.#unreachableSince ?? now) >= timeouts.ms(OUTAGE_MS);
       if (result === "silence") this.#view = isOutage ? UNREACHABLE_VIEW : undefined;
       else this.#view = result === "unknown" ? UNKNOWN_VIEW : result;
     }
@@ -140,7 +148,8 @@ export class SlurmStatus {
       this.#view !== undefined &&
       !this.#options.registration.isForgotten &&
       this.#unreachableSince === undefined;
-    return isConfirmed ? this.#views.dueAt : this.#viewedAt + STATUS_MS;
+    if (isConfirmed) return this.#views.dueAt;
+    return this.#viewedAt + Math.min(VIEW_MS, this.#options.timeouts.ms(STATUS_MS));
   }
 
   /** Without renewals of the Lease, either the controller has failed or this node is cut off and misses the events. */

@@ -147,7 +147,7 @@ export class StorageRole implements NodeRole {
 
   /** For how much longer the report counts as current. Negative once it is stale. */
   #freshMs(file: ReportFile | undefined): number {
-    const { clock, timeoutScale } = this.#context;
+    const { clock, timeouts } = this.#context;
     const modifiedAt = file?.modifiedAt;
     if (!this.#lastChange) {
       const ageMs = modifiedAt === undefined ? 0 : Math.max(0, clock.wallTime() - modifiedAt);
@@ -155,7 +155,7 @@ export class StorageRole implements NodeRole {
     } else if (modifiedAt !== undefined && modifiedAt !== this.#lastChange.modifiedAt) {
       this.#lastChange = { modifiedAt, at: clock.now() };
     }
-    return this.#lastChange.at + STALE_MS * timeoutScale - clock.now();
+    return this.#lastChange.at + timeouts.ms(STALE_MS) - clock.now();
   }
 
   async #returnRecoveryKeys(signal: AbortSignal): Promise<void> {

@@ -10,7 +10,7 @@ import { configOf, lease, apiObjects } from "../fixtures.ts";
 import { Authority } from "./authority.ts";
 import { SimulatedNode } from "./simulated-node.ts";
 
-const PATIENCE_MS = 40_000;
+const TIMEOUT_MS = 40_000;
 
 /** Nodes on loopback addresses, and an API with one Lease. The test acts as the operator. */
 export class Cluster implements AsyncDisposable {
@@ -88,7 +88,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   until(what: string, check: () => boolean | Promise<boolean>): Promise<true> {
-    return waitFor(async () => (await check()) || undefined, { what, timeoutMs: PATIENCE_MS, everyMs: 20 });
+    return waitFor(async () => (await check()) || undefined, { what, timeoutMs: TIMEOUT_MS, everyMs: 20 });
   }
 
   runs(name: string): Promise<true> {
@@ -97,7 +97,7 @@ export class Cluster implements AsyncDisposable {
 
   /** Resolves when a majority has all that slurmctld has written. */
   async saved(name: string): Promise<void> {
-    await this.of(name).agent?.state.save(AbortSignal.timeout(PATIENCE_MS));
+    await this.of(name).agent?.state.save(AbortSignal.timeout(TIMEOUT_MS));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

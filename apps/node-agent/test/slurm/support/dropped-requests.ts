@@ -6,7 +6,7 @@ import { appendFile, chmod, copyFile, mkdir, readdir, rm, writeFile } from "node
 import { createServer } from "node:net";
 import type { SlurmConfig } from "@cluster-os/api";
 import { renderConfig } from "@cluster-os/slurm";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { rotateCompletions } from "../../../src/roles/slurm/drivers/completions.ts";
@@ -31,7 +31,8 @@ const OWNERS = {
 };
 
 const signal = AbortSignal.timeout(100_000);
-const driver = slurmDriver(silentLogger);
+const timeouts = Timeouts.DEFAULT;
+const driver = slurmDriver(silentLogger, timeouts);
 let pid = 0;
 
 async function prepare(): Promise<void> {
@@ -59,7 +60,7 @@ async function prepare(): Promise<void> {
 async function startSlurmctld(): Promise<void> {
   const args = ["--reuid=slurm", "--regid=slurm", "--clear-groups", "slurmctld", "-D"];
   pid = execa("setpriv", args, { reject: false, env: CONTROLLER_ENVIRONMENT }).pid ?? 0;
-  const responds = async () => !(await scontrol(["ping"], signal)).failed;
+  const responds = async () => !(await scontrol(["ping"], timeouts, signal)).failed;
   await waitFor(responds, { what: "slurmctld", timeoutMs: 30_000, signal });
 }
 
@@ -96,16 +97,16 @@ await startSlurmctld();
 await settle(first);
 // slurmctld loads it late, after the request has timed out.
 await dropping("reconfigure", () => round(second));
-await scontrol(["reconfigure"], signal);
+await scontrol(["reconfigure"], timeouts, signal);
 const late = await killWait();
 await dropping("reconfigure", () => round(first));
 await settle(first);
 const afterwards = await killWait();
 
 await appendFile(`${SLURM_PATHS.state}/completions`, "x".repeat(200_000));
-await dropping("signal", () => rotateCompletions(signal));
+await dropping("signal", () => rotateCompletions(timeouts, signal));
 const aside = await readdir(SLURM_PATHS.state);
-await rotateCompletions(signal);
+await rotateCompletions(timeouts, signal);
 const exists = async () => (await readdir(SLURM_PATHS.state)).includes("completions");
 const isNew = await waitFor(exists, { what: "a new file", timeoutMs: 5000, signal }).catch(() => false);
 console.log(

@@ -4,7 +4,7 @@ import type { Credentials } from "@cluster-os/replication/drivers";
 import { bootTimeMs, type FencerStatus } from "@cluster-os/fencer";
 import { repeat } from "@cluster-os/reconcile/drivers";
 import { parseConfigRecord, type ConfigRecord } from "@cluster-os/slurm";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { systemClock, systemRng } from "@cluster-os/std/drivers";
 import { SLURM_PATHS } from "../../../src/roles/slurm/drivers/files.ts";
 import { ReplicatedState } from "../../../src/roles/slurm/drivers/state.ts";
@@ -174,7 +174,7 @@ export class Agent implements AsyncDisposable {
       selfChanged: NEVER,
       notReadyForJobs: () => [],
       readinessChanged: NEVER,
-      timeoutScale: 1,
+      timeouts: Timeouts.DEFAULT,
     };
     this.role = new SlurmRole({ ...shared, ...node, kube: kubeOf(name), driver, state: this.state });
     const loops = this.role

@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import { AccountList, HOME_SWITCH_FILE, parseSecretJson, SHARED_HOME_FILE } from "@cluster-os/api";
 import { directoryChanged, fileChanged, systemUnits } from "@cluster-os/host";
 import { anyOf } from "@cluster-os/reconcile";
+import type { Timeouts } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import type { AccountsHost } from "../role.ts";
 import { changeAccount, readAccounts } from "./accounts.ts";
@@ -14,8 +15,8 @@ const LOCAL_FILES_RECORD = "/var/lib/cluster-os-accounts/has-local-files";
 const HOMES_UNIT = "cluster-os-homes.service";
 const TIMEOUT_MS = 30_000;
 
-export function systemHost(timeoutScale: number): AccountsHost {
-  const timeoutMs = TIMEOUT_MS * timeoutScale;
+export function systemHost(timeouts: Timeouts): AccountsHost {
+  const timeoutMs = timeouts.ms(TIMEOUT_MS);
   return {
     changed: anyOf(
       directoryChanged("/etc", (name) => ["passwd", "group", "shadow"].includes(name)),

@@ -3,6 +3,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { FRONT_DOOR_UNIT, JUPYTER_RUN_DIRECTORY, MDNS_UNIT } from "@cluster-os/api";
 import { fileChanged, systemUnits } from "@cluster-os/host";
+import { Timeouts } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import type { DoorUnit, JupyterHost } from "../host.ts";
 
@@ -11,7 +12,7 @@ const LISTENER = /^\s*\d+: [0-9A-F]+:([0-9A-F]{4}) \S+ 0A /gm;
 
 const UNIT_TIMEOUT_MS = 30_000;
 
-export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY): JupyterHost {
+export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY, timeouts = Timeouts.DEFAULT): JupyterHost {
   /** By unit and invocation ID. A query starts a process, and the main process stays the same within one invocation. */
   let main: { readonly run: string; readonly pid: string } | undefined;
   const processTitle = async (unit: DoorUnit, signal: AbortSignal): Promise<string> => {
@@ -27,7 +28,7 @@ export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY): JupyterHost {
     fileChanged: (name) => fileChanged(join(directory, name)),
     unitState: async (unit, signal) => (await systemUnits.states([FRONT_DOOR_UNIT, MDNS_UNIT], signal))[unit],
     controlUnit: (verb, unit, signal) =>
-      systemUnits.command(verb, unit, { signal, timeoutMs: UNIT_TIMEOUT_MS }),
+      systemUnits.command(verb, unit, { signal, timeoutMs: timeouts.ms(UNIT_TIMEOUT_MS) }),
     processTitle,
     listeningPorts,
     canConnect,

@@ -6,6 +6,7 @@ import type { LanAddress } from "@cluster-os/api";
 import { readGpus, readLinks } from "@cluster-os/hardware";
 import { fileChanged, runProgram, tryProgram } from "@cluster-os/host";
 import type { Trigger } from "@cluster-os/reconcile";
+import { Timeouts } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { formatIpv4, parseCidr } from "@cluster-os/std/ip";
 import type { DiskFacts, Gpu } from "./health.ts";
@@ -23,11 +24,13 @@ const HARMLESS_EXIT_CODES = [0, 2, 3, 14];
 /** The local files, devices and programs that the node checks use, below `root`. */
 export class CheckedHost {
   readonly #root: string;
+  readonly #timeouts: Timeouts;
   /** GPUs whose nvidia-smi has not exited. It can hang in the driver, where no signal can kill it. */
   readonly #queried = new Set<string>();
 
-  constructor(root = "/") {
+  constructor(root = "/", timeouts = Timeouts.DEFAULT) {
     this.#root = root;
+    this.#timeouts = timeouts;
   }
 
   changed(path: string): Trigger {
@@ -45,7 +48,7 @@ export class CheckedHost {
 
   /** The output of a SLURM command, with times in Unix seconds. */
   async slurm(program: "squeue" | "scontrol", args: readonly string[], signal: AbortSignal): Promise<string> {
-    const options = { timeoutMs: SLURM_MS, signal, env: { SLURM_TIME_FORMAT: "%s" } };
+    const options = { timeoutMs: this.#timeouts.ms(SLURM_MS), signal, env: { SLURM_TIME_FORMAT: "%s" } };
     return runProgram(join(this.#root, "usr/bin", program), args, options);
   }
 
@@ -75,9 +78,11 @@ export class CheckedHost {
     this.#queried.add(address);
     const args = [`--id=${address}`, "--query-gpu=temperature.gpu", "--format=csv,noheader"];
     const onExit = (): void => void this.#queried.delete(address);
-    const result = await tryProgram(program, args, { timeoutMs: NVIDIA_SMI_MS, signal, onExit }).catch(
-      () => undefined,
-    );
+    const result = await tryProgram(program, args, {
+      timeoutMs: this.#timeouts.ms(NVIDIA_SMI_MS),
+      signal,
+      onExit,
+    }).catch(() => undefined);
     signal.throwIfAborted();
     if (!result) return hangs;
     if (/requires reset|is lost/i.test(result.stdout)) return "needs a reset";

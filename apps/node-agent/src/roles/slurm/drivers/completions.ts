@@ -1,13 +1,14 @@
 import { readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { runProgram } from "@cluster-os/host";
+import type { Timeouts } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import { COMPLETIONS, isPartOpen, planCompletions } from "../completions.ts";
 import { SLURM_PATHS } from "./files.ts";
 import { slurmctldStatus, TIMEOUT_MS } from "./programs.ts";
 
 /** Rotates slurmctld's job completion log, and deletes its oldest parts. */
-export async function rotateCompletions(signal: AbortSignal): Promise<void> {
+export async function rotateCompletions(timeouts: Timeouts, signal: AbortSignal): Promise<void> {
   const directory = SLURM_PATHS.state;
   // The log does not exist if SLURM uses a database.
   const config = await readFileIfExists(join(SLURM_PATHS.controller, "slurm.conf"));
@@ -23,7 +24,7 @@ export async function rotateCompletions(signal: AbortSignal): Promise<void> {
   const asSlurm = ["--reuid=slurm", "--regid=slurm", "--clear-groups"];
   await runProgram("setpriv", [...asSlurm, "sh", "-c", 'kill -USR2 "$1"', "sh", String(pid)], {
     signal,
-    timeoutMs: TIMEOUT_MS,
+    timeoutMs: timeouts.ms(TIMEOUT_MS),
   });
   for (const name of plan?.remove ?? []) await rm(join(directory, name), { force: true });
 }

@@ -9,7 +9,7 @@ import {
   trialFiles,
   type ConfigRecord,
 } from "@cluster-os/slurm";
-import { describeError } from "@cluster-os/std";
+import { describeError, type Timeouts } from "@cluster-os/std";
 import { readFileIfExists, waitFor, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { reloadResult, UNKNOWN, type ConfigFiles, type ConfigObserved } from "../configuration.ts";
 import { signerEnvironment, daemonEnvironment, type Signer } from "../files.ts";
@@ -46,18 +46,22 @@ export async function observeConfiguration(): Promise<ConfigObserved & { readonl
  * Validates a configuration with a separate slurmctld, installs it, and reloads the running slurmctld, which keeps its jobs. If
  * slurmctld rejects it, the previous one stays, and this resolves with the message. Throws if the result is unknown.
  */
-export async function applyConfig(config: ConfigFiles, signal: AbortSignal): Promise<string | undefined> {
+export async function applyConfig(
+  config: ConfigFiles,
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const { hash, files } = config;
   const record = await readRecord();
   const reject = async (message: string): Promise<string> => {
     await writeRecord({ ...record, refused: { hash, message } });
     return message;
   };
-  const rejection = await validateConfig(files, signal);
+  const rejection = await validateConfig(files, timeouts, signal);
   if (rejection !== undefined) return reject(rejection);
-  await prepareForDatabase(files, signal);
+  await prepareForDatabase(files, timeouts, signal);
   const before = record.ran ?? (await readConfig());
-  const outcome = await installAndReload(config, signal);
+  const outcome = await installAndReload(config, timeouts, signal);
   if (outcome === "ended") {
     await install(before.files);
     await writeHash(SLURM_PATHS.controller, before.hash);
@@ -75,19 +79,24 @@ export async function applyConfig(config: ConfigFiles, signal: AbortSignal): Pro
  */
 export async function installAndReload(
   { hash, files }: ConfigFiles,
+  timeouts: Timeouts,
   signal: AbortSignal,
 ): Promise<"taken" | "ended" | "down"> {
   const pid = (await slurmctldStatus(signal))?.pid ?? 0;
   if (pid !== 0) await writeHash(SLURM_PATHS.controller, UNKNOWN);
   await install(files);
-  const outcome = pid === 0 ? "down" : (await reloadSlurmctld(pid, signal)) ? "taken" : "ended";
+  const outcome = pid === 0 ? "down" : (await reloadSlurmctld(pid, timeouts, signal)) ? "taken" : "ended";
   await writeHash(SLURM_PATHS.controller, hash);
   return outcome;
 }
 
 /** Records that the installed configuration works, if slurmctld responds, and which one it rejected. */
-export async function recordConfig(refused: ConfigRecord["refused"], signal: AbortSignal): Promise<void> {
-  if ((await scontrol(["ping"], signal)).failed) return;
+export async function recordConfig(
+  refused: ConfigRecord["refused"],
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<void> {
+  if ((await scontrol(["ping"], timeouts, signal)).failed) return;
   const ran = await readConfig();
   if (ran.hash === (await readHash(SLURM_PATHS.controller))) await writeRecord({ ran, refused });
 }
@@ -114,11 +123,15 @@ async function removeOtherClusterName(files: ConfigFiles["files"]): Promise<void
 }
 
 /** Returns slurmctld's message if it rejects these files. If it also fails with the default configuration, the fault is in the node. */
-async function validateConfig(files: ConfigFiles["files"], signal: AbortSignal): Promise<string | undefined> {
-  const rejection = await tryConfig(files, signal);
+async function validateConfig(
+  files: ConfigFiles["files"],
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const rejection = await tryConfig(files, timeouts, signal);
   if (rejection === undefined) return undefined;
   const plain = renderConfig("default", { auth: signerOf(files) }, []);
-  const failure = await tryConfig(plain.files, signal);
+  const failure = await tryConfig(plain.files, timeouts, signal);
   if (failure !== undefined)
     throw new Error(
       `cannot validate configurations on this node, because slurmctld fails even with the default one: ${failure}`,
@@ -126,9 +139,13 @@ async function validateConfig(files: ConfigFiles["files"], signal: AbortSignal):
   return rejection;
 }
 
-async function tryConfig(files: ConfigFiles["files"], signal: AbortSignal): Promise<string | undefined> {
+async function tryConfig(
+  files: ConfigFiles["files"],
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   await writeTexts(SLURM_PATHS.candidate, trialFiles(files));
-  const options = { timeoutMs: TRIAL_MS, signal, env: signerEnvironment(signerOf(files)) };
+  const options = { timeoutMs: timeouts.ms(TRIAL_MS), signal, env: signerEnvironment(signerOf(files)) };
   const { exitCode, stderr } = await tryProgram(TRIAL_PROGRAM, [SLURM_PATHS.candidate], options).catch(
     (error: unknown) => {
       signal.throwIfAborted();
@@ -141,15 +158,20 @@ async function tryConfig(files: ConfigFiles["files"], signal: AbortSignal): Prom
 }
 
 /** Reloads slurmctld. Returns false if it exited because of the installed files, and throws if the result is not known yet. */
-async function reloadSlurmctld(pid: number, signal: AbortSignal): Promise<boolean> {
-  const { failed, stderr } = await scontrol(["reconfigure"], signal, RECONFIGURE_MS);
+async function reloadSlurmctld(pid: number, timeouts: Timeouts, signal: AbortSignal): Promise<boolean> {
+  const { failed, stderr } = await scontrol(["reconfigure"], timeouts, signal, RECONFIGURE_MS);
   const seen = await waitFor(
     async () => {
       const now = await slurmctldStatus(signal);
-      const isUp = now?.pid !== pid || !(await scontrol(["ping"], signal)).failed;
+      const isUp = now?.pid !== pid || !(await scontrol(["ping"], timeouts, signal)).failed;
       return isUp && { now };
     },
-    { what: "slurmctld to load its new configuration", timeoutMs: RECONFIGURE_MS, everyMs: 200, signal },
+    {
+      what: "slurmctld to load its new configuration",
+      timeoutMs: timeouts.ms(RECONFIGURE_MS),
+      everyMs: timeouts.ms(200),
+      signal,
+    },
   );
   const result = reloadResult(pid, !failed, seen.now);
   if (result === undefined) throw new Error(`slurmctld did not confirm its new configuration: ${stderr}`);

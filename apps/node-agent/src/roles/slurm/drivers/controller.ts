@@ -16,7 +16,7 @@ import {
   type DuplicateJobAction,
   type RunningJob,
 } from "@cluster-os/slurm";
-import { describeError, type Logger } from "@cluster-os/std";
+import { describeError, type Logger, type Timeouts } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import { EnvironmentFiles } from "../../environments/files.ts";
 import { tokenKeyDigest, type ControllerObserved } from "../controller.ts";
@@ -82,25 +82,29 @@ async function observeTokenKey(): Promise<string | undefined> {
  * Installs the REST API's token key, which slurmctld reads at its start and at each reload. The digest is written last, so an
  * interrupted change is repeated.
  */
-export async function useTokenKey(key: Uint8Array, signal: AbortSignal): Promise<void> {
+export async function useTokenKey(key: Uint8Array, timeouts: Timeouts, signal: AbortSignal): Promise<void> {
   await writeSecret(SLURM_PATHS.controllerKey, key, "slurm");
-  await reloadSecrets("the token signing key", signal);
+  await reloadSecrets("the token signing key", timeouts, signal);
   await writeTokenKeyDigest(SLURM_PATHS.controller, tokenKeyDigest(key));
 }
 
 /** Makes a running slurmctld reload its secrets without a restart. Throws with its message if that fails. */
-export async function reloadSecrets(what: string, signal: AbortSignal): Promise<void> {
-  await reloadDatabaseKeys(signal);
+export async function reloadSecrets(what: string, timeouts: Timeouts, signal: AbortSignal): Promise<void> {
+  await reloadDatabaseKeys(timeouts, signal);
   if (((await slurmctldStatus(signal))?.pid ?? 0) === 0) return;
-  const { failed, stderr } = await scontrol(["reconfigure"], signal, RECONFIGURE_MS);
+  const { failed, stderr } = await scontrol(["reconfigure"], timeouts, signal, RECONFIGURE_MS);
   if (failed) throw new Error(`slurmctld did not load ${what}: ${stderr}`);
 }
 
 /** This node as SLURM sees it. */
-export async function viewOf(node: string, signal: AbortSignal): Promise<NodeQueryResult> {
+export async function viewOf(
+  node: string,
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<NodeQueryResult> {
   try {
     const args = ["show", "node", node, "--json"];
-    const stdout = await runProgram("scontrol", args, { signal, timeoutMs: TIMEOUT_MS });
+    const stdout = await runProgram("scontrol", args, { signal, timeoutMs: timeouts.ms(TIMEOUT_MS) });
     const seen = parseNodes(stdout).find(({ name }) => name === node);
     if (!seen) return "unknown";
     const reason = seen.reason.slice(0, 256);
@@ -116,11 +120,12 @@ export async function manage(
   desired: Pick<DesiredController, "drains" | "config">,
   registered: RegisteredNodes,
   logger: Logger,
+  timeouts: Timeouts,
   signal: AbortSignal,
 ): Promise<ManageResult> {
   const env = { ...CONTROLLER_ENVIRONMENT, ...SQUEUE_QUERY.env };
   const query = (program: string, args: readonly string[]): Promise<string> =>
-    runProgram(program, args, { signal, timeoutMs: TIMEOUT_MS, env });
+    runProgram(program, args, { signal, timeoutMs: timeouts.ms(TIMEOUT_MS), env });
   const showNodes = async () => parseNodes(await query("scontrol", ["show", "nodes", "--json"]));
   let nodes = await showNodes();
   const queue = parseJobs(await query("squeue", SQUEUE_QUERY.args));
@@ -131,16 +136,16 @@ export async function manage(
   const actions = recovery.plan({ desired: drains, nodes, queue, slurmConf, now: systemClock.now() });
   for (const action of actions) {
     // SLURM rejects some, such as resuming a node with an invalid registration. That must not block the others.
-    const { failed, stderr } = await scontrol(argumentsOf(action), signal);
+    const { failed, stderr } = await scontrol(argumentsOf(action), timeouts, signal);
     if (failed) logger.warn("cannot update a SLURM node or job", { ...action, error: stderr });
     else logger.info("updated a SLURM node or job", { ...action });
   }
   if (actions.length > 0) nodes = await showNodes();
   const { counts, running } = queue;
-  const wereSaved = await ensureNodesSaved(nodes, signal);
-  await ensureStartsSaved(running, query, signal);
+  const wereSaved = await ensureNodesSaved(nodes, timeouts, signal);
+  await ensureStartsSaved(running, query, timeouts, signal);
   // The next call retries it, and the result does not depend on it.
-  await rotateCompletions(signal).catch((error: unknown) => {
+  await rotateCompletions(timeouts, signal).catch((error: unknown) => {
     signal.throwIfAborted();
     logger.warn("cannot trim the job completion log", { error: describeError(error) });
   });
@@ -187,10 +192,14 @@ function drainsOf(
 }
 
 /** An update that changes nothing makes slurmctld save all its nodes. Returns whether they were saved already. */
-async function ensureNodesSaved(nodes: readonly NodeView[], signal: AbortSignal): Promise<boolean> {
+async function ensureNodesSaved(
+  nodes: readonly NodeView[],
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<boolean> {
   const saved = await readFile(join(SLURM_PATHS.state, "node_state")).catch(() => undefined);
   const node = unsavedNode(nodes, saved);
-  if (node) await scontrol(["update", `NodeName=${node.name}`, `Comment=${node.comment}`], signal);
+  if (node) await scontrol(["update", `NodeName=${node.name}`, `Comment=${node.comment}`], timeouts, signal);
   return !node;
 }
 
@@ -198,6 +207,7 @@ async function ensureNodesSaved(nodes: readonly NodeView[], signal: AbortSignal)
 async function ensureStartsSaved(
   running: readonly RunningJob[],
   query: (program: string, args: readonly string[]) => Promise<string>,
+  timeouts: Timeouts,
   signal: AbortSignal,
 ): Promise<void> {
   const saved = await stat(join(SLURM_PATHS.state, "job_state")).catch(() => undefined);
@@ -207,7 +217,7 @@ async function ensureStartsSaved(
     () => undefined,
   );
   if (name === undefined) return;
-  await scontrol(["update", `JobId=${job.id}`, `JobName=${name}`], signal);
+  await scontrol(["update", `JobId=${job.id}`, `JobName=${name}`], timeouts, signal);
 }
 
 function argumentsOf(action: DrainAction | DuplicateJobAction): readonly string[] {

@@ -9,7 +9,7 @@ import {
   managedClusterOf,
   signerOf,
 } from "@cluster-os/slurm";
-import { utf8 } from "@cluster-os/std";
+import { utf8, type Timeouts } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import type { ConfigFiles } from "../configuration.ts";
 import { databaseDigest, type DatabaseObserved, type DatabaseSetting } from "../database.ts";
@@ -50,10 +50,13 @@ export async function startDatabase(
 }
 
 /** slurmdbd reads the keys of auth/slurm only when it starts. */
-export async function reloadDatabaseKeys(signal: AbortSignal): Promise<void> {
+export async function reloadDatabaseKeys(timeouts: Timeouts, signal: AbortSignal): Promise<void> {
   const environment = (await readFileIfExists(SLURM_PATHS.databaseEnvironment))?.toString("utf8");
   if (environment === daemonEnvironment("slurm"))
-    await systemUnits.command("try-restart", DATABASE_UNIT, { signal, timeoutMs: UNIT_TIMEOUT_MS });
+    await systemUnits.command("try-restart", DATABASE_UNIT, {
+      signal,
+      timeoutMs: timeouts.ms(UNIT_TIMEOUT_MS),
+    });
 }
 
 /** Completes slurmctld's state, so that it can load these files (by default, the installed ones) while the managed database is down. */
@@ -75,12 +78,16 @@ export async function seedAccountingState(files?: ConfigFiles["files"]): Promise
  * Prepares for a configuration with an external database, and leaves its files in the candidate directory. Throws if the database
  * does not respond: without cached data, slurmctld would wait for it forever and accept no job.
  */
-export async function prepareForDatabase(files: ConfigFiles["files"], signal: AbortSignal): Promise<void> {
+export async function prepareForDatabase(
+  files: ConfigFiles["files"],
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<void> {
   if (!hasExternalDatabase(files)) return;
   await writeTexts(SLURM_PATHS.candidate, files);
   const { failed, stderr } = await attempt("sacctmgr", ["--noheader", "--parsable2", "show", "cluster"], {
     signal,
-    timeoutMs: SACCTMGR_TIMEOUT_MS,
+    timeoutMs: timeouts.ms(SACCTMGR_TIMEOUT_MS),
     env: { SLURM_CONF: join(SLURM_PATHS.candidate, "slurm.conf"), ...signerEnvironment(signerOf(files)) },
   });
   if (failed)

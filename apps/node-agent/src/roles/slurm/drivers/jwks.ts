@@ -1,7 +1,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { bootTimeMs } from "@cluster-os/fencer";
 import { systemUnits } from "@cluster-os/host";
-import { utf8 } from "@cluster-os/std";
+import { utf8, type Timeouts } from "@cluster-os/std";
 import { readFileIfExists, systemClock, waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
 import type { JwksObserved } from "../jwks.ts";
 import type { LoadedKeys } from "../keys.ts";
@@ -28,14 +28,18 @@ export async function writeJwks(text: string): Promise<void> {
 }
 
 /** Waits until slurmctld, sackd and slurmd, if they run, have loaded the installed keys. Throws if one does not. */
-export async function loadJwks({ signing = "", others }: LoadedKeys, signal: AbortSignal): Promise<void> {
+export async function loadJwks(
+  { signing = "", others }: LoadedKeys,
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<void> {
   try {
-    await reloadSecrets("the auth/slurm keys", signal);
+    await reloadSecrets("the auth/slurm keys", timeouts, signal);
   } finally {
     // A slurmctld that has newer keys already may reject scontrol until sackd, which signs for that, has them too.
-    await ensureKeysLoaded("sackd.service", signal);
+    await ensureKeysLoaded("sackd.service", timeouts, signal);
   }
-  await ensureKeysLoaded("slurmd.service", signal);
+  await ensureKeysLoaded("slurmd.service", timeouts, signal);
   await writeFileAtomic(SLURM_PATHS.loadedKeys, `${[signing, ...others].join("\n")}\n`, { mode: 0o600 });
 }
 
@@ -45,6 +49,7 @@ export async function loadJwks({ signing = "", others }: LoadedKeys, signal: Abo
  */
 async function ensureKeysLoaded(
   unit: "sackd.service" | "slurmd.service",
+  timeouts: Timeouts,
   signal: AbortSignal,
 ): Promise<void> {
   const { ctimeMs } = await stat(SLURM_PATHS.jwks);
@@ -57,7 +62,7 @@ async function ensureKeysLoaded(
   // A daemon that is still starting with the old keys cannot be reloaded.
   await systemUnits.command(state === "active" ? "reload" : "restart", unit, { signal, wait: false });
   const what = `${unit} to load the new auth/slurm keys (will retry; see journalctl --unit=${unit})`;
-  await waitFor(hasLoaded, { what, timeoutMs: RELOAD_MS, everyMs: 100, signal });
+  await waitFor(hasLoaded, { what, timeoutMs: timeouts.ms(RELOAD_MS), everyMs: timeouts.ms(100), signal });
 }
 
 /** The start time of a process in Unix milliseconds, at most two ticks early; undefined if it has exited. */

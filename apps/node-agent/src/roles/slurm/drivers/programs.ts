@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { FencerClient, type FencerStatus } from "@cluster-os/fencer";
 import { systemUnits, tryProgram, type ProgramOptions } from "@cluster-os/host";
-import { describeError } from "@cluster-os/std";
+import { describeError, type Timeouts } from "@cluster-os/std";
 import { SLURM_PATHS } from "./files.ts";
 
 export const CONTROLLER_UNIT = "cluster-os-slurmctld.service";
@@ -42,12 +42,14 @@ export async function attempt(
   }
 }
 
+/** `baseMs` is the timeout before scaling. */
 export function scontrol(
   args: readonly string[],
+  timeouts: Timeouts,
   signal: AbortSignal,
-  timeoutMs = TIMEOUT_MS,
+  baseMs = TIMEOUT_MS,
 ): Promise<Attempt> {
-  return attempt("scontrol", args, { timeoutMs, signal, env: CONTROLLER_ENVIRONMENT });
+  return attempt("scontrol", args, { timeoutMs: timeouts.ms(baseMs), signal, env: CONTROLLER_ENVIRONMENT });
 }
 
 /** Selects the controller's configuration. slurmd's cached one may be older or missing. */

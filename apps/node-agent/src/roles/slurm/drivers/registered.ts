@@ -5,7 +5,7 @@ import {
   type RegisteredNode,
   type DesiredDrain,
 } from "@cluster-os/slurm";
-import type { Logger } from "@cluster-os/std";
+import type { Logger, Timeouts } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import { RegistrationPace } from "../registered.ts";
 import { observeConfiguration, RECONFIGURE_MS } from "./configuration.ts";
@@ -14,12 +14,14 @@ import { scontrol } from "./programs.ts";
 /** Updates the nodes that are registered in slurmctld to match the desired state. */
 export class RegisteredNodes {
   readonly #logger: Logger;
+  readonly #timeouts: Timeouts;
   readonly #pace = new RegistrationPace();
   /** slurmctld assigns nodes to partitions only when it loads its configuration. */
   #isReloadDue = false;
 
-  constructor(logger: Logger) {
+  constructor(logger: Logger, timeouts: Timeouts) {
     this.#logger = logger;
+    this.#timeouts = timeouts;
   }
 
   /** Returns the nodes that must drain first, and whether a registration changed. The next call retries failures. */
@@ -49,8 +51,8 @@ export class RegisteredNodes {
     return { drains, isChanged: actions.length > 0, isSettled };
   }
 
-  async #runScontrol(args: readonly string[], signal: AbortSignal, timeoutMs?: number): Promise<boolean> {
-    const { failed, stderr } = await scontrol(args, signal, timeoutMs);
+  async #runScontrol(args: readonly string[], signal: AbortSignal, baseMs?: number): Promise<boolean> {
+    const { failed, stderr } = await scontrol(args, this.#timeouts, signal, baseMs);
     if (failed)
       this.#logger.warn("cannot update the node registrations in slurmctld", { args, error: stderr });
     return !failed;

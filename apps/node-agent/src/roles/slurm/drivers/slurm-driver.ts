@@ -1,6 +1,6 @@
 import { bootTimeMs } from "@cluster-os/fencer";
 import { systemUnits, tryProgram } from "@cluster-os/host";
-import type { Logger } from "@cluster-os/std";
+import type { Logger, Timeouts } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { rm, stat } from "node:fs/promises";
 import { cpus } from "node:os";
@@ -34,40 +34,43 @@ export async function hasSlurm(): Promise<boolean> {
 }
 
 /** The driver for SLURM's files and units on this node. */
-export function slurmDriver(logger: Logger): SlurmDriver {
-  const registered = new RegisteredNodes(logger);
+export function slurmDriver(logger: Logger, timeouts: Timeouts): SlurmDriver {
+  const registered = new RegisteredNodes(logger, timeouts);
   return {
     events: slurmEvents(),
     observe,
     invalidate: invalidateRedirect,
-    act,
+    act: (action, signal) => act(action, timeouts, signal),
     observeController,
     observeFencing,
     pauseMessages,
     publishGpus,
-    staysUp,
+    staysUp: (signal) => staysUp(timeouts, signal),
     applyControllerAction: async (action, signal) => {
       switch (action.kind) {
         case "apply-config":
-          return applyConfig(action.config, signal);
+          return applyConfig(action.config, timeouts, signal);
         case "restore-config":
-          await installAndReload(action.config, signal);
+          await installAndReload(action.config, timeouts, signal);
           return undefined;
         case "note-config":
-          await recordConfig(action.refused, signal);
+          await recordConfig(action.refused, timeouts, signal);
           return undefined;
         case "write-mail":
           await writeMailSettings(action.settings);
           return undefined;
         case "start-controller":
           await seedAccountingState();
-          await systemUnits.command("start", CONTROLLER_UNIT, { signal, timeoutMs: UNIT_TIMEOUT_MS });
+          await systemUnits.command("start", CONTROLLER_UNIT, {
+            signal,
+            timeoutMs: timeouts.ms(UNIT_TIMEOUT_MS),
+          });
           return undefined;
         case "stop-controller":
           await systemUnits.command("stop", CONTROLLER_UNIT, { signal, wait: false });
           return undefined;
         case "use-token-key":
-          await useTokenKey(action.key, signal);
+          await useTokenKey(action.key, timeouts, signal);
           return undefined;
         case "start-database":
           await startDatabase(action.setting, signal);
@@ -87,8 +90,8 @@ export function slurmDriver(logger: Logger): SlurmDriver {
     },
     extend: (epoch, deadlineMs, signal) => fencer.extend(epoch, deadlineMs, signal),
     bootTimeMs,
-    view: viewOf,
-    manage: (desired, signal) => manage(desired, registered, logger, signal),
+    view: (node, signal) => viewOf(node, timeouts, signal),
+    manage: (desired, signal) => manage(desired, registered, logger, timeouts, signal),
   };
 }
 
@@ -110,7 +113,7 @@ async function observe(signal: AbortSignal): Promise<SlurmObserved> {
   };
 }
 
-async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
+async function act(action: SlurmAction, timeouts: Timeouts, signal: AbortSignal): Promise<void> {
   switch (action.kind) {
     case "stage-key":
       return writeSecret(SLURM_PATHS.nextKey, action.key.secret, "munge");
@@ -119,7 +122,7 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
     case "write-jwks":
       return writeJwks(action.text);
     case "load-jwks":
-      return loadJwks(action.loaded, signal);
+      return loadJwks(action.loaded, timeouts, signal);
     case "drop-staged-key":
       return rm(SLURM_PATHS.nextKey, { force: true });
     case "write-hosts":
@@ -142,13 +145,13 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
       return systemUnits.command("start", action.unit, {
         signal,
         wait: action.unit !== "slurmd.service",
-        timeoutMs: UNIT_TIMEOUT_MS,
+        timeoutMs: timeouts.ms(UNIT_TIMEOUT_MS),
       });
     case "restart-unit":
       return systemUnits.command("restart", action.unit, {
         signal,
         wait: action.unit !== "slurmd.service",
-        timeoutMs: UNIT_TIMEOUT_MS,
+        timeoutMs: timeouts.ms(UNIT_TIMEOUT_MS),
       });
     case "reload-unit":
       return systemUnits.command("reload", action.unit, { signal, wait: false });
@@ -162,8 +165,8 @@ async function act(action: SlurmAction, signal: AbortSignal): Promise<void> {
 /** The results of `systemctl is-system-running` on a node that is not shutting down. */
 const RUNNING_STATES = ["initializing", "starting", "running", "degraded", "maintenance"];
 
-function staysUp(signal: AbortSignal): Promise<boolean> {
-  return tryProgram("systemctl", ["is-system-running"], { signal, timeoutMs: 2000 }).then(
+function staysUp(timeouts: Timeouts, signal: AbortSignal): Promise<boolean> {
+  return tryProgram("systemctl", ["is-system-running"], { signal, timeoutMs: timeouts.ms(2000) }).then(
     ({ stdout }) => RUNNING_STATES.includes(stdout.trim()),
     () => false,
   );
