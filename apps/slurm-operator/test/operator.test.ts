@@ -254,8 +254,8 @@ describe("slurm-operator on an in-memory API server", function () {
 
     it("has its endpoint on the controller's node, and issues a token to a declared user", async () => {
       await set({ rest: { enabled: true }, users: [{ name: "ada", uid: 2000 }] });
-      await waitFor(() => stateOf("a token whose key is pending"), {
-        what: "a token that is not taken yet",
+      await waitFor(() => stateOf("KeyPending"), {
+        what: "a token whose key is pending",
         timeoutMs,
       });
       const { node = "", epoch = 0 } = (await cluster())?.status?.activeController ?? {};
