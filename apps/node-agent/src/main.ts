@@ -36,6 +36,7 @@ logger.info("node-agent started", { pid: process.pid });
 for (const name of ["cluster-os", "cluster-os-accounts", "cluster-os-storage", "cluster-os-environments"])
   await checkStateDirectory(`/var/lib/${name}`);
 const timeouts = await queryTimeouts(shared, signal);
+systemUnits.timeouts = timeouts;
 // The kubelet reports the content of the same file as the Node's bootID.
 const bootId = (await readFileIfExists("/proc/sys/kernel/random/boot_id"))?.toString("utf8").trim();
 await runAgent(
@@ -45,7 +46,10 @@ await runAgent(
       capabilities: () => readCapabilities("/"),
       versions: () => readVersions("/"),
       isKubeletHealthy: (until) => isKubeletHealthy(KUBELET_HEALTH_URL, until, timeouts),
-      clock: async (until) => ({ tracking: await readTracking(until), canSetClock: await canSetClock() }),
+      clock: async (until) => ({
+        tracking: await readTracking(until, timeouts),
+        canSetClock: await canSetClock(),
+      }),
       chronyRun: () => systemUnits.invocation("chrony.service"),
       showReady: (ready) => writeFileIfChanged(READY_FILE, JSON.stringify(ready ?? {}), { mode: 0o644 }),
     },

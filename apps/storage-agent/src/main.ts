@@ -1,6 +1,7 @@
 /** storage-agent: runs Ceph's daemons and mounts the shared file system. systemd unit cluster-os-storage. */
 import { STORAGE_MOUNT_POINT, STORAGE_STATE_DIRECTORY, storageBytes } from "@cluster-os/api";
 import { LocalApiClient } from "@cluster-os/api/drivers";
+import { systemUnits } from "@cluster-os/host";
 import { Timeouts } from "@cluster-os/std";
 import {
   checkStateDirectory,
@@ -32,7 +33,8 @@ if (limit !== undefined && limitBytes === undefined) {
 /** Storage must start even if bootstrap does not respond. */
 async function queryTimeouts(): Promise<Timeouts> {
   const status = await new LocalApiClient({ timeoutMs: 20_000 }).status().catch(() => undefined);
-  return new Timeouts(Math.min(MAX_TIMEOUT_SCALE, Math.max(1, status?.patience ?? 1)));
+  systemUnits.timeouts = new Timeouts(Math.min(MAX_TIMEOUT_SCALE, Math.max(1, status?.patience ?? 1)));
+  return systemUnits.timeouts;
 }
 
 const stopping = new AbortController();
