@@ -273,7 +273,7 @@ spec:
                       format: int64
                     leaseSeconds:
                       default: 6
-                      description: Duration of the controller's lease in seconds. A controller that does not renew it stops, and is replaced one second later. 6 seconds outlast the failure of one API server. While no API server is reachable, the controller keeps running and is not replaced.
+                      description: Duration of the controller's lease in seconds. A controller that does not renew it stops, and is replaced one second later. 6 seconds outlast the failure of one API server. With a `timeoutScale`, the lease lasts at least 6 seconds times that scale, up to 60. While no API server is reachable, the controller keeps running and is not replaced.
                       type: integer
                       minimum: 5
                       maximum: 60

@@ -10,6 +10,7 @@ import {
   majorityDeadlineMs,
   renewalMs,
   renewalScope,
+  scaledLeaseSeconds,
   type RenewalScope,
 } from "../../src/roles/slurm/fencing.ts";
 import type { DesiredController } from "../../src/roles/slurm/desired.ts";
@@ -137,6 +138,13 @@ describe("slurm: the scope of a renewal", () => {
       const scopes = [199_000, 200_000].map((stalledMs) => renewalScope(observed, desired, stalledMs, slow));
       expect(scopes, name).to.deep.equal(expected);
     }
+  });
+
+  it("lengthens the Lease on a slow node, up to the longest that the API accepts", () => {
+    const seconds = (configured: number) =>
+      [1, 3, 10, 50].map((scale) => scaledLeaseSeconds(configured, new Timeouts(scale)));
+    expect(seconds(5)).to.deep.equal([5, 18, 60, 60]);
+    expect(seconds(30)).to.deep.equal([30, 30, 60, 60]);
   });
 
   it("gives a deadline that the fencer accepts, for every valid lease duration", () => {

@@ -64,18 +64,22 @@ class World implements SlurmDriver, SlurmKube {
   isGoingDown = false;
   waitingFor: RoleName[] = [];
   readonly changed = NEVER;
-  readonly role = new SlurmRole({
-    kube: this,
-    driver: this,
-    state: this.state,
-    self: async () => ME,
-    selfChanged: NEVER,
-    notReadyForJobs: () => this.waitingFor,
-    readinessChanged: NEVER,
-    timeouts: Timeouts.DEFAULT,
-    clock: { now: () => this.now, wallTime: () => NOW_MS + this.now },
-    logger: silentLogger,
-  });
+  readonly role: SlurmRole;
+
+  constructor(timeouts = Timeouts.DEFAULT) {
+    this.role = new SlurmRole({
+      kube: this,
+      driver: this,
+      state: this.state,
+      self: async () => ME,
+      selfChanged: NEVER,
+      notReadyForJobs: () => this.waitingFor,
+      readinessChanged: NEVER,
+      timeouts,
+      clock: { now: () => this.now, wallTime: () => NOW_MS + this.now },
+      logger: silentLogger,
+    });
+  }
 
   seen() {
     return this.api;
@@ -231,6 +235,15 @@ describe("slurm: the role", () => {
     for (; world.now < 20_000; world.now += 500) await world.renew();
     const renewals = world.actions.filter((act) => act === "renew").length;
     expect(renewals).to.be.within(20 / 2, 20 / 1.25);
+  });
+
+  it("renews a longer Lease less often on a slow node", async () => {
+    const world = new World(new Timeouts(10));
+    world.controller = RUNS;
+    for (; world.now < 60_000; world.now += 500) await world.renew();
+    expect(world.actions.filter((action) => action === "renew")).to.have.length(5);
+    expect(world.actions[1]).to.equal("extend 3 159500");
+    expect(world.leaseDuration).to.equal(60);
   });
 
   it("changes neither the Lease nor the deadline if another node holds the Lease", async () => {

@@ -20,6 +20,7 @@ import {
   renewalMs,
   RETURN_SECONDS,
   renewalScope,
+  scaledLeaseSeconds,
   type FencingObserved,
   type RenewalScope,
 } from "./fencing.ts";
@@ -184,7 +185,8 @@ export class ControllerRole {
     this.#desired = desired;
     this.#renewals.notify();
     if (!desired) return;
-    const { leaseSeconds, lease } = desired;
+    const { lease } = desired;
+    const leaseSeconds = this.#leaseSeconds(desired);
     const isFresh = clock.now() - this.#renewedAt < renewalMs(leaseSeconds);
     if (isFresh && this.#scope === "controller") return;
     const observed = await this.#observeFencing(signal);
@@ -216,7 +218,7 @@ export class ControllerRole {
     if (renewalScope(await this.#observeFencing(signal), desired, 0) !== "controller") return;
     if (!(await driver.staysUp(signal))) return;
     const requestedAtMs = driver.bootTimeMs();
-    const leaseSeconds = Math.max(RETURN_SECONDS, desired.leaseSeconds);
+    const leaseSeconds = Math.max(RETURN_SECONDS, this.#leaseSeconds(desired));
     await kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds }, signal);
     await this.#grant(desired.lease.epoch, requestedAtMs, leaseSeconds, signal);
     logger.info("extended slurmctld's lease to cover the restart of node-agent", { seconds: leaseSeconds });
@@ -228,6 +230,10 @@ export class ControllerRole {
     this.#fencer = observed.fencer;
     this.#renewals.notify();
     return { ...observed, state: state.observe() };
+  }
+
+  #leaseSeconds({ leaseSeconds }: DesiredController): number {
+    return scaledLeaseSeconds(leaseSeconds, this.#options.timeouts);
   }
 
   async #grant(

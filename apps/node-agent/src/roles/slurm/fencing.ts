@@ -1,3 +1,4 @@
+import { LEASE_SECONDS_MAX } from "@cluster-os/api";
 import { Timeouts } from "@cluster-os/std";
 import type { ControllerObserved } from "./controller.ts";
 import type { DesiredController } from "./desired.ts";
@@ -44,6 +45,8 @@ function mayRun({ fencer, configHash, state }: FencingObserved, epoch: number): 
   return fencer.state === "waiting" && fencer.epoch <= epoch && replicaRole === "leads";
 }
 
+const DEFAULT_LEASE_SECONDS = 6;
+
 /** Covers the time that a busy kernel needs to kill slurmctld at its deadline, and the drift between two nodes' clocks within a lease. */
 const MARGIN_MS = 500;
 
@@ -89,6 +92,15 @@ export function majorityDeadlineMs(
 
 /** How long before its deadline slurmctld gets SIGTERM, so that it saves its state. The fencer's unit uses the same value. */
 export const GRACE_MS = 2000;
+
+/**
+ * The Lease's duration on this node. On slow nodes, the operator waits for the scaled default before it elects another node, so a
+ * shorter Lease would not speed up a failover. It would only load the API server with renewals that time out.
+ */
+export function scaledLeaseSeconds(configured: number, timeouts: Timeouts): number {
+  if (timeouts.scale === 1) return configured;
+  return Math.min(Math.max(configured, timeouts.seconds(DEFAULT_LEASE_SECONDS)), LEASE_SECONDS_MAX);
+}
 
 /** Milliseconds between renewals. Two may fail before slurmctld gets SIGTERM. */
 export function renewalMs(leaseSeconds: number): number {

@@ -33,7 +33,7 @@ export async function openSlurmRole(context: RoleContext): Promise<NodeRole | un
 
 export function slurmRole(context: RoleContext, { driver, host, state }: SlurmDrivers): NodeRole {
   const { self, logger } = context;
-  const kube = new SlurmWatch(context);
+  const kube = new SlurmWatch(context, context.timeouts);
   const role = new SlurmRole({ ...context, kube, driver, state });
   const checks = new NodeChecks({
     host,

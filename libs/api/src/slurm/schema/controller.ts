@@ -40,7 +40,7 @@ export const ControllerPolicy = withRules(
       // time.
       .default(6)
       .describe(
-        "Duration of the controller's lease in seconds. A controller that does not renew it stops, and is replaced one second later. 6 seconds outlast the failure of one API server. While no API server is reachable, the controller keeps running and is not replaced.",
+        "Duration of the controller's lease in seconds. A controller that does not renew it stops, and is replaced one second later. 6 seconds outlast the failure of one API server. With a `timeoutScale`, the lease lasts at least 6 seconds times that scale, up to 60. While no API server is reachable, the controller keeps running and is not replaced.",
       ),
   }),
   [

@@ -18,6 +18,7 @@ import {
   type Resource,
 } from "@cluster-os/kube";
 import { Notifier, type Trigger } from "@cluster-os/reconcile";
+import { Timeouts } from "@cluster-os/std";
 import type { RoleApi, Watched } from "../../role.ts";
 import { specOf, type Renewal, type SlurmKube, type SlurmObjects } from "../objects.ts";
 
@@ -26,9 +27,12 @@ const SLURM_CLUSTERS = resourceOfDefinition<SlurmClusterObject>(SlurmCluster);
 
 /** The fencer has a deadline, so a late renewal is useless. */
 const RENEWAL_TIMEOUT_MS = 2000;
+/** Two renewals must be able to time out within the longest Lease. */
+const LONGEST_RENEWAL_MS = 20_000;
 
 /** Watches SLURM's objects by name. */
 export class SlurmWatch implements SlurmKube {
+  readonly #renewalTimeoutMs: number;
   readonly #api: Pick<RoleApi, "watch" | "useClient">;
   readonly #changes = new Notifier();
   readonly changed: Trigger = this.#changes.trigger;
@@ -41,8 +45,9 @@ export class SlurmWatch implements SlurmKube {
   /** The Lease from the last renewal or read. The watch delivers the same version a moment later. */
   #response: Lease | undefined;
 
-  constructor(api: Pick<RoleApi, "watch" | "useClient">) {
+  constructor(api: Pick<RoleApi, "watch" | "useClient">, timeouts = Timeouts.DEFAULT) {
     this.#api = api;
+    this.#renewalTimeoutMs = Math.min(timeouts.ms(RENEWAL_TIMEOUT_MS), LONGEST_RENEWAL_MS);
     this.#cluster = api.watch(SLURM_CLUSTERS, NAME);
     this.#config = this.#watch(RESOURCES.configMap, slurmConfigName(NAME));
     this.#keys = this.#watch(RESOURCES.secret, slurmKeysName(NAME));
@@ -80,7 +85,7 @@ export class SlurmWatch implements SlurmKube {
       leaseSeconds === "given back" ? { holderIdentity: "" } : { leaseDurationSeconds: leaseSeconds };
     // Only the operator may change the holder or the epoch.
     const spec = { ...before.spec, ...changed, renewTime: microTime(wallTimeMs) };
-    const options = { signal, timeoutMs: RENEWAL_TIMEOUT_MS };
+    const options = { signal, timeoutMs: this.#renewalTimeoutMs };
     await this.#api.useClient(async (client) => {
       try {
         this.#response = await client.replace(RESOURCES.lease, { ...before, spec }, options);
