@@ -102,7 +102,7 @@ metadata:
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.2.0"
-# Only pods that say so get its token.
+# Only pods that opt in get its token.
 automountServiceAccountToken: false
 ---
 # Source: cluster-os/templates/service-account.yaml
@@ -116,7 +116,7 @@ metadata:
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.2.0"
-# Only pods that say so get its token.
+# Only pods that opt in get its token.
 automountServiceAccountToken: false
 ---
 # Source: cluster-os/templates/service-account.yaml
@@ -130,7 +130,7 @@ metadata:
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.2.0"
-# Only pods that say so get its token.
+# Only pods that opt in get its token.
 automountServiceAccountToken: false
 ---
 # Source: cluster-os/templates/addons/metrics-server.yaml
@@ -206,7 +206,7 @@ rules:
     verbs: [list, watch]
 ---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
-# What clusternode-operator may do. Roles cannot say "named after a node": admission-policies.yaml does.
+# Permissions of clusternode-operator. RBAC cannot express "named after a node", so admission-policies.yaml enforces that.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -352,8 +352,8 @@ rules:
     verbs: [get, list, watch]
 ---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
-# What slurm-operator may do: by name, but for looking at machines and at who was revoked. What is made has no name yet
-# when rights are looked at: admission-policies.yaml says what may be made.
+# Permissions of slurm-operator, limited by resource name where possible. RBAC cannot limit a create request by name, so
+# admission-policies.yaml restricts what the operator may create.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -381,7 +381,7 @@ rules:
   - apiGroups: [cluster-os.dev]
     resources: [slurmtokens/status]
     verbs: [patch]
-  # It reads none: an apply makes them what they are to be. Which ones, admission-policies.yaml says.
+  # It writes Secrets by server-side apply, without reading them. admission-policies.yaml restricts which ones.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create, patch]
@@ -676,7 +676,7 @@ rules:
     resources: [secrets]
     resourceNames: [slurm-default-munge]
     verbs: [get, update]
-  # An apply names what it makes.
+  # A server-side apply includes the name, so resourceNames also works for create.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [slurm-default-config]
@@ -685,13 +685,13 @@ rules:
     resources: [endpointslices]
     resourceNames: [slurmrestd]
     verbs: [get, create, patch]
-  # Those that say that a node is revoked.
+  # The ConfigMaps that record node revocations.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [list, watch]
 ---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
-# Events of objects that have no namespace lie in this one.
+# Events of cluster-scoped objects are stored in the default namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -966,7 +966,7 @@ spec:
       targetPort: http
 ---
 # Source: cluster-os/templates/service.yaml
-# SLURM's REST API. It is no pod: slurm-operator says on which machine slurmrestd is.
+# SLURM's REST API. slurmrestd is not a pod, so slurm-operator publishes its node in an EndpointSlice.
 apiVersion: v1
 kind: Service
 metadata:
@@ -1138,7 +1138,7 @@ metadata:
 spec:
   replicas: 2
   revisionHistoryLimit: 3
-  # Each replica is on a machine of its own: a new one may have to wait until an old one made place.
+  # Each replica needs its own node, so an old pod may have to terminate before a new one can be scheduled.
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -1160,7 +1160,7 @@ spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
       priorityClassName: system-cluster-critical
-      # Its own stop: 30 s for what is under way, and the lease given back.
+      # Covers the operator's shutdown: 30 s for work in progress, and then the release of its lease.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
@@ -1188,7 +1188,7 @@ spec:
         - key: node-role.kubernetes.io/control-plane
           operator: Exists
           effect: NoSchedule
-        # A lost machine's replica is made anew elsewhere after this time, instead of five minutes.
+        # A replica on a failed node is recreated elsewhere after this time, instead of after five minutes.
         - key: node.kubernetes.io/not-ready
           operator: Exists
           effect: NoExecute
@@ -1213,8 +1213,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
-            # The machine's own balancer instead of the Service's address: it knows within seconds of a server that lost its
-            # power, the Service after kube-proxy and the endpoints' leases, which need a server to say so.
+            # Uses the node's local balancer instead of the Service's address. The balancer detects a powered-off server within
+            # seconds. The Service must wait for the endpoint's lease to expire, for a server to remove it, and for kube-proxy.
             - name: KUBERNETES_SERVICE_HOST
               valueFrom:
                 fieldRef:
@@ -1268,7 +1268,7 @@ metadata:
 spec:
   replicas: 2
   revisionHistoryLimit: 3
-  # Each replica is on a machine of its own: a new one may have to wait until an old one made place.
+  # Each replica needs its own node, so an old pod may have to terminate before a new one can be scheduled.
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -1290,7 +1290,7 @@ spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
       priorityClassName: system-cluster-critical
-      # Its own stop: 30 s for what is under way, and the lease given back.
+      # Covers the operator's shutdown: 30 s for work in progress, and then the release of its lease.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
@@ -1318,7 +1318,7 @@ spec:
         - key: node-role.kubernetes.io/control-plane
           operator: Exists
           effect: NoSchedule
-        # A lost machine's replica is made anew elsewhere after this time, instead of five minutes.
+        # A replica on a failed node is recreated elsewhere after this time, instead of after five minutes.
         - key: node.kubernetes.io/not-ready
           operator: Exists
           effect: NoExecute
@@ -1343,8 +1343,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
-            # The machine's own balancer instead of the Service's address: it knows within seconds of a server that lost its
-            # power, the Service after kube-proxy and the endpoints' leases, which need a server to say so.
+            # Uses the node's local balancer instead of the Service's address. The balancer detects a powered-off server within
+            # seconds. The Service must wait for the endpoint's lease to expire, for a server to remove it, and for kube-proxy.
             - name: KUBERNETES_SERVICE_HOST
               valueFrom:
                 fieldRef:
@@ -1398,7 +1398,7 @@ metadata:
 spec:
   replicas: 2
   revisionHistoryLimit: 3
-  # Each replica is on a machine of its own: a new one may have to wait until an old one made place.
+  # Each replica needs its own node, so an old pod may have to terminate before a new one can be scheduled.
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -1420,7 +1420,7 @@ spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
       priorityClassName: system-cluster-critical
-      # Its own stop: 30 s for what is under way, and the lease given back.
+      # Covers the operator's shutdown: 30 s for work in progress, and then the release of its lease.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
@@ -1448,7 +1448,7 @@ spec:
         - key: node-role.kubernetes.io/control-plane
           operator: Exists
           effect: NoSchedule
-        # A lost machine's replica is made anew elsewhere after this time, instead of five minutes.
+        # A replica on a failed node is recreated elsewhere after this time, instead of after five minutes.
         - key: node.kubernetes.io/not-ready
           operator: Exists
           effect: NoExecute
@@ -1473,8 +1473,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
-            # The machine's own balancer instead of the Service's address: it knows within seconds of a server that lost its
-            # power, the Service after kube-proxy and the endpoints' leases, which need a server to say so.
+            # Uses the node's local balancer instead of the Service's address. The balancer detects a powered-off server within
+            # seconds. The Service must wait for the endpoint's lease to expire, for a server to remove it, and for kube-proxy.
             - name: KUBERNETES_SERVICE_HOST
               valueFrom:
                 fieldRef:

@@ -13,7 +13,7 @@ metadata:
 spec:
   replicas: {{ $.Values.operators.replicas }}
   revisionHistoryLimit: 3
-  # Each replica is on a machine of its own: a new one may have to wait until an old one made place.
+  # Each replica needs its own node, so an old pod may have to terminate before a new one can be scheduled.
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -29,7 +29,7 @@ spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
       priorityClassName: {{ $.Values.operators.priorityClassName }}
-      # Its own stop: 30 s for what is under way, and the lease given back.
+      # Covers the operator's shutdown: 30 s for work in progress, and then the release of its lease.
       terminationGracePeriodSeconds: 40
       securityContext: {{- include "cluster-os.podSecurity" $ | nindent 8 }}
       {{- with $.Values.operators.nodeSelector }}
@@ -52,7 +52,7 @@ spec:
         - key: node-role.kubernetes.io/control-plane
           operator: Exists
           effect: NoSchedule
-        # A lost machine's replica is made anew elsewhere after this time, instead of five minutes.
+        # A replica on a failed node is recreated elsewhere after this time, instead of after five minutes.
         - key: node.kubernetes.io/not-ready
           operator: Exists
           effect: NoExecute
@@ -80,8 +80,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
-            # The machine's own balancer instead of the Service's address: it knows within seconds of a server that lost its
-            # power, the Service after kube-proxy and the endpoints' leases, which need a server to say so.
+            # Uses the node's local balancer instead of the Service's address. The balancer detects a powered-off server within
+            # seconds. The Service must wait for the endpoint's lease to expire, for a server to remove it, and for kube-proxy.
             - name: KUBERNETES_SERVICE_HOST
               valueFrom:
                 fieldRef:

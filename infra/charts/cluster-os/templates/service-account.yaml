@@ -7,6 +7,6 @@ metadata:
   name: {{ $name }}
   namespace: {{ $.Release.Namespace }}
   labels: {{- include "cluster-os.labels" $it | nindent 4 }}
-# Only pods that say so get its token.
+# Only pods that opt in get its token.
 automountServiceAccountToken: false
 {{- end }}

@@ -16,7 +16,7 @@ spec:
       targetPort: http
 {{- end }}
 ---
-# SLURM's REST API. It is no pod: slurm-operator says on which machine slurmrestd is.
+# SLURM's REST API. slurmrestd is not a pod, so slurm-operator publishes its node in an EndpointSlice.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,5 +1,5 @@
 {{- $it := dict "name" "clusternode-operator" "root" $ }}
-# What clusternode-operator may do. Roles cannot say "named after a node": admission-policies.yaml does.
+# Permissions of clusternode-operator. RBAC cannot express "named after a node", so admission-policies.yaml enforces that.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,6 +1,6 @@
 {{- $it := dict "name" "slurm-operator" "root" $ }}
-# What slurm-operator may do: by name, but for looking at machines and at who was revoked. What is made has no name yet
-# when rights are looked at: admission-policies.yaml says what may be made.
+# Permissions of slurm-operator, limited by resource name where possible. RBAC cannot limit a create request by name, so
+# admission-policies.yaml restricts what the operator may create.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -24,7 +24,7 @@ rules:
   - apiGroups: [cluster-os.dev]
     resources: [slurmtokens/status]
     verbs: [patch]
-  # It reads none: an apply makes them what they are to be. Which ones, admission-policies.yaml says.
+  # It writes Secrets by server-side apply, without reading them. admission-policies.yaml restricts which ones.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create, patch]
@@ -71,7 +71,7 @@ rules:
     resources: [secrets]
     resourceNames: [slurm-default-munge]
     verbs: [get, update]
-  # An apply names what it makes.
+  # A server-side apply includes the name, so resourceNames also works for create.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [slurm-default-config]
@@ -80,7 +80,7 @@ rules:
     resources: [endpointslices]
     resourceNames: [slurmrestd]
     verbs: [get, create, patch]
-  # Those that say that a node is revoked.
+  # The ConfigMaps that record node revocations.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [list, watch]
@@ -100,7 +100,7 @@ subjects:
     name: slurm-operator
     namespace: {{ .Release.Namespace }}
 ---
-# Events of objects that have no namespace lie in this one.
+# Events of cluster-scoped objects are stored in the default namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
