@@ -9,8 +9,13 @@ export class ApiOutageError extends CommandError {}
 /** A machine's kubeconfig, or a file that it refers to, cannot be used. */
 export class KubeconfigError extends CommandError {}
 
-export function isOutage({ status, cause }: KubeError): boolean {
-  if (status !== undefined) return status === 429 || status >= 500;
+/** The API reports these with status 500, like permanent errors such as that of a broken admission webhook. */
+const TEMPORARY_ERROR =
+  /etcdserver: (leader changed|no leader|request timed out|too many requests)|shutting down|context deadline exceeded/;
+
+export function isOutage({ status, reason, serverMessage = "", cause }: KubeError): boolean {
+  if (status === 500) return reason === "ServerTimeout" || TEMPORARY_ERROR.test(serverMessage);
+  if (status !== undefined) return status === 429 || status > 500;
   // These are the codes with which Node rejects a server's certificate.
   return !/CERT|SIGNATURE/.test((cause as NodeJS.ErrnoException | undefined)?.code ?? "");
 }

@@ -51,7 +51,8 @@ describe("commands during an outage of the API", () => {
     const thisMachine = new FakeMachine(2, nodeStatus(2, { ...STARTING, role: "worker" }));
     const stopped = new FakeLab(Object.assign(new FakeMachine(1), { on: false }));
     const { lab } = labWith(() => rejection(403, "Forbidden", "connection refused"));
-    for (const site of [{ thisMachine }, { lab: stopped }, { lab }]) {
+    const { lab: broken } = labWith(() => rejection(500, "InternalError", "failed calling webhook"));
+    for (const site of [{ thisMachine }, { lab: stopped }, { lab }, { lab: broken }]) {
       const { exitCode, stderr } = await type("user add ada", site);
       expect(exitCode).to.equal(1);
       expect(stderr).not.to.include(NOTICE);
