@@ -75,6 +75,13 @@ describe("connections", () => {
     expect((error as Error).message).to.contain('has no context "elsewhere"');
   });
 
+  it("does not quote a damaged kubeconfig in its error", async () => {
+    const path = await write("config", "client-key-data: SECRET: [\n");
+    const error: unknown = await connectionFromKubeconfig(path).catch((e: unknown) => e);
+    expect(error).to.be.instanceOf(Error);
+    expect((error as Error).message).not.to.contain("SECRET");
+  });
+
   it("uses a pod's service account", async () => {
     await Promise.all([write("ca.crt", "ca"), write("token", "t1\n")]);
     const environment = { KUBERNETES_SERVICE_HOST: "fd00::1", KUBERNETES_SERVICE_PORT: "443" };

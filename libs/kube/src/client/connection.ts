@@ -99,7 +99,8 @@ export async function parseKubeconfig(
   context?: string,
   read = readLocal,
 ): Promise<Connection> {
-  const config = parse(content) as Kubeconfig;
+  // A pretty error quotes the source, which may be a private key.
+  const config = parse(content, { prettyErrors: false }) as Kubeconfig;
   const find = <Section extends string, T>(
     section: Section,
     entries: readonly Named<Section, T>[] | undefined,
