@@ -72,7 +72,8 @@ export class ReleaseManager {
         logger.info("Cluster-OS upgrade status changed", { version: next.release.version, state: next.what });
       if (next.state === "upgrading") return timeouts.ms(BUSY_MS);
     }
-    this.#idleUntil = clock.now() + timeouts.ms(IDLE_MS);
+    // Not scaled: it delays an upgrade that is resumed, and saves only one read.
+    this.#idleUntil = clock.now() + IDLE_MS;
     return undefined;
   }
 

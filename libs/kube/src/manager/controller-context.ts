@@ -1,6 +1,6 @@
 import { NAMESPACE } from "@cluster-os/api";
 import { Controller, type ControllerOptions } from "@cluster-os/reconcile/drivers";
-import type { Clock, Logger, Rng, Timeouts } from "@cluster-os/std";
+import { Timeouts, type Clock, type Logger, type Rng } from "@cluster-os/std";
 import type { KubeClient } from "../client/client.ts";
 import { Informer, type InformerOptions } from "../informer/informer.ts";
 import { LeaderElector, type LeaderElectorOptions } from "../leader/elector.ts";
@@ -80,7 +80,7 @@ const RECONCILE_TIMEOUT_MS = 30_000;
 /** Creates an operator's manager, leader election and event recorder, without any informer or controller. */
 export function createControllerContext(options: ControllerContextOptions): ControllerContext {
   const { client, metrics, identity, clock, rng, logger, inactivityMs, hasColdStandby = true } = options;
-  const { timeouts } = client;
+  const timeouts = options.patience === undefined ? client.timeouts : new Timeouts(options.patience);
   const common = { client, clock, rng, logger };
   const times = scaledElection(timeouts, options.electionTimes ?? OPERATOR_ELECTION_TIMES);
   const elector = new LeaderElector({ ...options, namespace: NAMESPACE, times });

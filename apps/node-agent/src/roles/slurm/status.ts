@@ -157,8 +157,8 @@ export class SlurmStatus {
     const time = objects?.lease?.spec?.renewTime;
     if (!this.#renewal || this.#renewal.time !== time) this.#renewal = { time, at: now };
     const activity = activityOf(objects);
-    if (now - this.#renewal.at >= VIEW_MS - STATUS_MS || !isDeepStrictEqual(activity, this.#activity))
-      this.#views.changed(now);
+    const isOverdue = now - this.#renewal.at >= this.#options.timeouts.ms(VIEW_MS - STATUS_MS);
+    if (isOverdue || !isDeepStrictEqual(activity, this.#activity)) this.#views.changed(now);
     this.#activity = activity;
   }
 

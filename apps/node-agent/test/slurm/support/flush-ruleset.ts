@@ -1,5 +1,6 @@
 /** Run in a network namespace of its own: flushes the ruleset, and prints it once node-agent's plan has restored the rule. */
 import { execa } from "execa";
+import { Timeouts } from "@cluster-os/std";
 import {
   invalidateRedirect,
   observeRedirect,
@@ -14,9 +15,9 @@ if (desired === NOT_A_MEMBER) throw new Error("the fixture's node does not run S
 
 /** Returns whether the rule had to be written. */
 const reconcile = async (): Promise<boolean> => {
-  const { actions } = planSlurm({ ...BARE, ...(await observeRedirect()) }, desired, NOW_MS);
+  const { actions } = planSlurm({ ...BARE, ...(await observeRedirect(Timeouts.DEFAULT)) }, desired, NOW_MS);
   const write = actions.find((action) => action.kind === "write-redirect");
-  if (write) await writeRedirect(write.ruleset);
+  if (write) await writeRedirect(write.ruleset, Timeouts.DEFAULT);
   return write !== undefined;
 };
 

@@ -1,11 +1,11 @@
 import { isSameRuleset, type Ruleset } from "@cluster-os/firewall";
 import { Nftables } from "@cluster-os/firewall/drivers";
-import { describeError, QueryCache } from "@cluster-os/std";
+import { describeError, QueryCache, type Timeouts } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import type { SlurmObserved } from "../plan.ts";
 
 /** Holds the one rule of planRedirect. bootstrap's firewall has its own table. */
-const redirect = new Nftables({ table: { family: "ip", name: "cluster_os_slurm" } });
+const table = { family: "ip", name: "cluster_os_slurm" } as const;
 
 /** The last ruleset that was written, and nft's listing of it. A different spelling in the listing must not cause a write. */
 let written: { readonly ruleset: Ruleset; readonly listed: Ruleset | undefined } | undefined;
@@ -17,7 +17,8 @@ export function invalidateRedirect(): void {
   listings.forget();
 }
 
-export async function writeRedirect(ruleset: Ruleset): Promise<void> {
+export async function writeRedirect(ruleset: Ruleset, timeouts: Timeouts): Promise<void> {
+  const redirect = new Nftables({ table, timeouts });
   try {
     await redirect.replace(ruleset);
     written = { ruleset, listed: await redirect.observe() };
@@ -30,9 +31,11 @@ export async function writeRedirect(ruleset: Ruleset): Promise<void> {
   }
 }
 
-export async function observeRedirect(): Promise<Pick<SlurmObserved, "redirect" | "redirectProblem">> {
+export async function observeRedirect(
+  timeouts: Timeouts,
+): Promise<Pick<SlurmObserved, "redirect" | "redirectProblem">> {
   try {
-    const listed = await listings.get("", () => redirect.observe());
+    const listed = await listings.get("", () => new Nftables({ table, timeouts }).observe());
     return { redirect: written?.listed && isSameRuleset(listed, written.listed) ? written.ruleset : listed };
   } catch (error) {
     return { redirectProblem: describeError(error) };
@@ -40,9 +43,9 @@ export async function observeRedirect(): Promise<Pick<SlurmObserved, "redirect" 
 }
 
 /** Removes the table if it exists. */
-export async function removeRedirect(): Promise<void> {
+export async function removeRedirect(timeouts: Timeouts): Promise<void> {
   try {
-    await redirect.remove();
+    await new Nftables({ table, timeouts }).remove();
   } finally {
     listings.forget();
   }

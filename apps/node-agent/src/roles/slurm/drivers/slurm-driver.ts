@@ -38,7 +38,7 @@ export function slurmDriver(logger: Logger, timeouts: Timeouts): SlurmDriver {
   const registered = new RegisteredNodes(logger, timeouts);
   return {
     events: slurmEvents(),
-    observe,
+    observe: (signal) => observe(timeouts, signal),
     invalidate: invalidateRedirect,
     act: (action, signal) => act(action, timeouts, signal),
     observeController,
@@ -95,7 +95,7 @@ export function slurmDriver(logger: Logger, timeouts: Timeouts): SlurmDriver {
   };
 }
 
-async function observe(signal: AbortSignal): Promise<SlurmObserved> {
+async function observe(timeouts: Timeouts, signal: AbortSignal): Promise<SlurmObserved> {
   const [current, next, hosts, environment] = await Promise.all([
     readSecret(SLURM_PATHS.key, "munge"),
     ...[SLURM_PATHS.nextKey, SLURM_PATHS.hosts, SLURM_PATHS.environment].map(readFileIfExists),
@@ -109,7 +109,7 @@ async function observe(signal: AbortSignal): Promise<SlurmObserved> {
     limits: await observeLimits(signal),
     reservation: await observeReservation(await localKubelet()),
     cpuCount: cpus().length,
-    ...(await observeRedirect()),
+    ...(await observeRedirect(timeouts)),
   };
 }
 
@@ -137,9 +137,9 @@ async function act(action: SlurmAction, timeouts: Timeouts, signal: AbortSignal)
     case "release":
       return release(await localKubelet(), signal);
     case "write-redirect":
-      return writeRedirect(action.ruleset);
+      return writeRedirect(action.ruleset, timeouts);
     case "remove-redirect":
-      return removeRedirect();
+      return removeRedirect(timeouts);
     case "start-unit":
       // munged or sackd must run before anything is signed. slurmd's start may block until the controller runs.
       return systemUnits.command("start", action.unit, {
