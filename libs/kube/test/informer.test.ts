@@ -374,8 +374,8 @@ describe("informer", () => {
     };
     const before = fake.requests.get("list") ?? 0;
     fake.breakWatches({ kind: "error", code: 410 });
-    await waitFor(() => changes.includes("the restored state"), {
-      what: "the past",
+    await waitFor(() => changes.includes("deleted d"), {
+      what: "the restored state",
       timeoutMs: 8000,
       everyMs: 2,
     });
