@@ -1,6 +1,6 @@
 import { clusterNodeObject } from "@cluster-os/api";
 import type { KubeClient } from "@cluster-os/kube";
-import { seededRng, silentLogger } from "@cluster-os/std";
+import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { NodeEvents } from "../../src/server/node-events.ts";
 
@@ -9,6 +9,7 @@ function api(hasNode: boolean) {
   const created: Record<string, unknown>[] = [];
   const node = { ...clusterNodeObject("n-a"), metadata: { name: "n-a", uid: "u-1" } };
   const kube = {
+    timeouts: Timeouts.DEFAULT,
     find: () => Promise.resolve(hasNode ? node : undefined),
     create: (_: unknown, object: Record<string, unknown>) => Promise.resolve(void created.push(object)),
   } as unknown as KubeClient;
