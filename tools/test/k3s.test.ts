@@ -164,12 +164,12 @@ describe("k3s: linked images", () => {
     await rm(join(workDirectory, "a/old.tar"));
     await rm(join(workDirectory, "a/pause.tar"));
     await writeFile(join(workDirectory, "a/pause.tar"), "two");
-    await writeFile(join(workDirectory, "images/of-somebody-else.tar"), "mine");
+    await writeFile(join(workDirectory, "images/other-owner.tar"), "mine");
     link(join(workDirectory, "a"));
     expect(await readFile(join(workDirectory, "images", linked("pause", "two")), "utf8")).to.equal("two");
     expect(await readdir(join(workDirectory, "images"))).to.deep.equal([
       linked("pause", "two"),
-      "of-somebody-else.tar",
+      "other-owner.tar",
     ]);
   });
 

@@ -71,7 +71,7 @@ export class Revocations {
   }
 
   /**
-   * Completes every revocation in the API, whoever created it. Runs on the leader. Returns false if this server itself is
+   * Completes every revocation in the API, regardless of its author. Runs on the leader. Returns false if this server itself is
    * revoked, in which case another server has to become the leader.
    */
   async round(wallTime: number): Promise<boolean> {
