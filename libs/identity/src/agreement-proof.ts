@@ -22,6 +22,9 @@ export function isAgreementKeyProven(
 // The mesh verifies every member's key on each reconcile.
 const results = new ByteMemo<boolean>(4_096);
 
+/** 2^256 - 2 in little-endian order. The prefix separates the nonce's hash from those of Ed25519. */
+export const NONCE_PREFIX = new Uint8Array(32).fill(0xff).fill(0xfe, 0, 1);
+
 /** Returns the message that a proof signs. */
 export function proofMessage(purpose: string, nodeId: NodeId): Uint8Array {
   return concatBytes(utf8(`cluster-os/${purpose}/v1\0`), publicKeyOf(nodeId));

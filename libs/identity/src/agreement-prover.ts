@@ -1,16 +1,12 @@
 import { createHash } from "node:crypto";
 import { concatBytes } from "@cluster-os/std";
 import sodium from "libsodium-wrappers-sumo";
-import { proofMessage } from "./agreement-proof.ts";
+import { NONCE_PREFIX, proofMessage } from "./agreement-proof.ts";
 import type { AgreementKey } from "./keys.ts";
 import type { NodeId } from "./node-id.ts";
 
-// This file is a separate entry point, and the package declares no side effects, so that a bundled program that creates
-// no proofs does not load libsodium.
+// No other entry point may import this file: `require()` rejects a top-level await, and most programs do not need libsodium.
 await sodium.ready;
-
-/** 2^256 - 2 in little-endian order. The prefix separates this hash from those of Ed25519. */
-const NONCE_PREFIX = new Uint8Array(32).fill(0xff).fill(0xfe, 0, 1);
 
 /**
  * Proves that a node holds the private half of an X25519 key. Without this proof, any node could announce

@@ -1,13 +1,14 @@
+import { createRequire } from "node:module";
 import { seededRng, toHex } from "@cluster-os/std";
 import { expect } from "chai";
 import fc from "fast-check";
+import { proveAgreementKey } from "../src/agreement-prover.ts";
 import {
   agreementKeyFromPrivate,
   generateAgreementKey,
   generateIdentity,
   identityFromSeed,
   isAgreementKeyProven,
-  proveAgreementKey,
 } from "../src/index.ts";
 
 const PURPOSE = "test-key";
@@ -75,6 +76,17 @@ describe("proof of possession of an agreement key", () => {
     for (const [fill, proof] of proofs) {
       const key = agreementKeyFromPrivate(new Uint8Array(32).fill(fill));
       expect(toHex(proveAgreementKey(key, "wireguard-key", nodeId))).to.equal(proof);
+    }
+  });
+
+  it("has the same bytes from the deprecated export, which `require()` can load", () => {
+    const required = createRequire(import.meta.url)("../src/index.ts") as {
+      readonly proveAgreementKey: typeof proveAgreementKey;
+    };
+    for (let seed = 1; seed <= 20; seed += 1) {
+      const { key, nodeId } = pair(seed);
+      const expected = proveAgreementKey(key, PURPOSE, nodeId);
+      expect(required.proveAgreementKey(key, PURPOSE, nodeId), `seed ${seed}`).to.deep.equal(expected);
     }
   });
 
