@@ -45,6 +45,17 @@ const LAB = "lab";
 /** An installed package has only the names of the lab's commands, to explain where they work. */
 const LAB_WORDS = [LAB, "up", "down", "open", "shell", "logs", "info", "kill", "start", "partition", "heal"];
 
+/** Stands in for a lab command on a node, where it has a help text but does not run. */
+function labPlaceholder(name: string): Command {
+  return {
+    name,
+    usage: name === LAB ? "COMMAND [ARGUMENTS]" : "[ARGUMENTS]",
+    summary: "work with a test cluster on this host (needs a source checkout)",
+    details: [`For details, run this in a checkout: npx cluster-os help ${name}`],
+    run: () => Promise.reject(needsCheckout()),
+  };
+}
+
 /** The commands of one program: the one that nodes install or, with `labCommands`, the one in a checkout. */
 export class CommandTable<C extends Context = Context> {
   readonly groups: readonly CommandGroup<C>[];
@@ -67,10 +78,11 @@ export class CommandTable<C extends Context = Context> {
     word: string,
     args: readonly string[],
   ): { readonly command: Command<C>; readonly args: readonly string[] } {
-    if (word !== LAB || this.#lab === undefined) return { command: this.#find(word), args };
+    if (word !== LAB) return { command: this.#find(word), args };
     const [name = "--help", ...rest] = args;
     if (["--help", "-h", "help"].includes(name))
       return { command: this.#find("help"), args: [word, ...rest] };
+    if (this.#lab === undefined) return { command: this.#find(word), args };
     const command = this.#lab.commands.find((one) => one.name === name);
     if (command) return { command, args: rest };
     const names = this.#lab.commands.map((one) => one.name).join(", ");
@@ -90,7 +102,7 @@ export class CommandTable<C extends Context = Context> {
   #find(name: string): Command<C> {
     const found = this.all.find((command) => command.name === name);
     if (found !== undefined) return found;
-    if (this.#lab === undefined && LAB_WORDS.includes(name)) throw needsCheckout();
+    if (this.#lab === undefined && LAB_WORDS.includes(name)) return labPlaceholder(name);
     const meant = nearest(
       name,
       this.all.map((command) => command.name),

@@ -40,14 +40,23 @@ describe("the cluster-os that nodes install", function () {
     expect(readFileSync(join(out, "cli.js"), "utf8")).not.to.match(/(from|import) "[^"]*kube-client-/);
   });
 
-  for (const line of ["lab up", "help kill", "doctor m1"])
+  for (const line of ["lab up", "doctor m1"])
     it(`explains that \`${line}\` needs a checkout`, async () => {
       const { exitCode, stderr } = await run(...line.split(" "));
       expect(exitCode).to.equal(1);
       expect(stderr).to.include("needs a source checkout").and.include("npx cluster-os");
     });
 
-  it("explains this for every command that it lacks", async () => {
+  for (const line of ["help up", "up --help", "help lab", "help lab up", "lab", "lab help", "lab up -h"])
+    it(`prints help for \`${line}\`, and exits with 0`, async () => {
+      let printed = "";
+      const stdout = { write: (text: string) => void (printed += text) };
+      expect(await runCommandLine(line.split(" "), { stdout } as unknown as Context)).to.equal(0);
+      expect(printed).to.match(/^usage: cluster-os (up|lab) /);
+      expect(printed).to.include("needs a source checkout").and.include("npx cluster-os help");
+    });
+
+  it("explains that every command that it lacks needs a checkout", async () => {
     const installed = new CommandTable().all.map(({ name }) => name);
     const lacking = COMMANDS.filter(({ name }) => !installed.includes(name));
     expect(lacking).to.have.length(10);
