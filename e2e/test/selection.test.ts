@@ -13,7 +13,7 @@ describe("scenario selection", () => {
   });
 
   it("leaves only compat and the subjects that need QEMU out of all", () => {
-    const some = ["compat/release", "image/node", "slurm/auth", "smoke/smoke", "usb/install", "vm/machines"];
+    const some = ["compat/release", "image/node", "slurm/auth", "smoke/smoke", "usb/notebook", "vm/machines"];
     expect(select(["all"], some)).to.deep.equal(["slurm/auth", "smoke/smoke"]);
   });
 

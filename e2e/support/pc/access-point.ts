@@ -32,6 +32,11 @@ export async function addWifi(pc: Pc, ssid: string, passphrase: string): Promise
   await pc.run("sh", "-c", SCRIPT, "access-point", ssid, passphrase);
 }
 
+/** Removes the WiFi card and the access point's radio. */
+export async function removeWifi(pc: Pc): Promise<void> {
+  await pc.run("rmmod", "mac80211_hwsim");
+}
+
 /**
  * Waits for a DHCP lease on the WiFi card. On a busy emulator, the access point can give up the key handshake without notifying
  * the station, which then still reports a connection. Restarting the station's iwd repeats the handshake.

@@ -3,7 +3,7 @@ import { MINUTE_MS } from "../scenario.ts";
 
 /** Sets up a suite whose tests build on each other. After each test, it prints the time and saves the PCs' screens. */
 export function usePcs(suite: Mocha.Suite, site: Site, pcs: readonly Pc[]): void {
-  suite.timeout(90 * MINUTE_MS);
+  suite.timeout(180 * MINUTE_MS);
   suite.bail(true);
   suite.beforeAll("create the LAN", () => site.open(pcs.length));
   suite.afterAll("remove the LAN", () => site.close());

@@ -8,8 +8,10 @@ import {
 } from "@cluster-os/api";
 import type { Pc } from "./pc.ts";
 
-/** kubectl and sinfo take CPU time from the services that the test waits for. */
-const SELDOM_MS = 20_000;
+/** Each check takes CPU time from the services that the test waits for. */
+const SELDOM_MS = 30_000;
+/** node-agent's copy of the Ready condition. Reading it costs a tenth of running kubectl. */
+const READY_FILE = "/run/cluster-os/ready.json";
 
 export async function statusOf(pc: Pc): Promise<NodeStatus> {
   const url = "http://localhost/v1/status";
@@ -31,16 +33,22 @@ export async function readyCondition(pc: Pc): Promise<Condition | undefined> {
   return findCondition(status?.conditions, "Ready");
 }
 
-/** Waits until a server's ClusterNode is Ready. */
-export async function untilReady(pc: Pc): Promise<void> {
-  await pc.until("Kubernetes", async () => (await statusOf(pc)).kubernetes.state === "ready", 45, SELDOM_MS);
-  await pc.until("Ready", async () => (await readyCondition(pc))?.status === "True", 30, SELDOM_MS);
+/** Waits until a server's ClusterNode is Ready, and returns that condition. */
+export async function untilReady(pc: Pc): Promise<Partial<Condition>> {
+  let ready: Partial<Condition> = {};
+  const isReady = async (): Promise<boolean> => {
+    ready = JSON.parse(await pc.run("cat", READY_FILE)) as Partial<Condition>;
+    return ready.status === "True";
+  };
+  await pc.until("Kubernetes", async () => (await statusOf(pc)).kubernetes.state === "ready", 60, SELDOM_MS);
+  await pc.until("Ready", isReady, 60, SELDOM_MS);
+  return ready;
 }
 
 /** Waits until the node accepts jobs, runs a command there as a SLURM job, and returns its output. */
 export async function runJob(pc: Pc, ...command: readonly string[]): Promise<string> {
   const { name } = await statusOf(pc);
   const state = (): Promise<string> => pc.run("sinfo", "--noheader", `--nodes=${name}`, "--format=%T");
-  await pc.until("idle in SLURM", async () => (await state()).split("\n").includes("idle"), 30, SELDOM_MS);
+  await pc.until("idle in SLURM", async () => (await state()).split("\n").includes("idle"), 60, SELDOM_MS);
   return pc.run("srun", "--immediate=600", "--chdir=/tmp", `--nodelist=${name}`, ...command);
 }

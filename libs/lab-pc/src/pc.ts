@@ -4,7 +4,7 @@ import { stripVTControlCharacters } from "node:util";
 import { findPanic, quoteForShell, startDaemon } from "@cluster-os/lab";
 import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { OVMF, qemuCommand, STICK_DEVICE, type Media } from "./hardware.ts";
+import { OVMF, qemuCommand, type Media } from "./hardware.ts";
 import { qmp } from "./qmp.ts";
 import type { Site } from "./site.ts";
 
@@ -16,12 +16,15 @@ export class Pc {
   readonly #site: Site;
   readonly #port: number;
   readonly #firmware: "bios" | "secure-boot";
+  readonly #memoryMib: number | undefined;
 
-  constructor(site: Site, name: string, port: number, firmware: "bios" | "secure-boot") {
+  /** CLUSTER_OS_VM_MEMORY overrides `memoryMib`. */
+  constructor(site: Site, name: string, port: number, firmware: "bios" | "secure-boot", memoryMib?: number) {
     this.name = name;
     this.#site = site;
     this.#port = port;
     this.#firmware = firmware;
+    this.#memoryMib = memoryMib;
   }
 
   get disk(): string {
@@ -49,7 +52,7 @@ export class Pc {
         serialLog: this.#log("serial.log"),
         qmpSocket: this.#file("qmp.sock"),
       },
-      process.env,
+      { CLUSTER_OS_VM_MEMORY: this.#memoryMib?.toString(), ...process.env },
     );
     const log = this.#log("qemu.log");
     const qemu = await startDaemon([...port.enter, ...this.#site.toolCommand(command)], { log });
@@ -76,16 +79,6 @@ export class Pc {
       () => true,
       () => false,
     );
-  }
-
-  /** Pulls out the stick, if it is in. */
-  async removeStick(): Promise<void> {
-    if (!(await this.isOn())) return;
-    const devices = (await this.#qmp("qom-list", { path: "/machine/peripheral" })) as readonly {
-      name: string;
-    }[];
-    if (devices.some(({ name }) => name === STICK_DEVICE))
-      await this.#qmp("device_del", { id: STICK_DEVICE });
   }
 
   async screenshot(name: string): Promise<void> {
@@ -120,11 +113,11 @@ export class Pc {
   }
 
   async untilSerial(text: string, minutes: number): Promise<void> {
-    await this.until(text.trim(), async () => (await this.serial()).includes(text), minutes, 1_000);
+    await this.until(text.trim(), async () => (await this.serial()).includes(text), minutes, 2_000);
   }
 
   async untilSsh(): Promise<void> {
-    await this.until("SSH", async () => (await this.run("true")) === "", 20);
+    await this.until("SSH", async () => (await this.run("true")) === "", 30, 10_000);
   }
 
   /** The PC's address on the LAN. Throws until it has one. */

@@ -21,20 +21,27 @@ export async function partitionOf(site: Site, image: string, number: number): Pr
 export class Stick {
   readonly image: string;
   readonly #site: Site;
+  readonly #added: Readonly<Record<string, number>>;
 
-  constructor(site: Site) {
+  /** `added` are settings that the stick gets in addition to the site's SSH key. */
+  constructor(site: Site, added: Readonly<Record<string, number>> = { timeoutScale: TIMEOUT_SCALE }) {
     this.#site = site;
+    this.#added = added;
     this.image = join(site.folder, "stick.img");
   }
 
-  /** Writes the stick and adds an SSH key and `timeoutScale` to its settings. A kept stick is rewritten only for a newer build, with its settings. */
+  /** Writes the stick and adds to its settings. A kept stick is rewritten only for a newer build, with its settings. */
   async prepare(): Promise<void> {
     const source = built("cluster-os-usb.img", "usb");
     const isKept = existsSync(this.image);
     if (isKept && (await stat(this.image)).birthtimeMs > (await stat(source)).mtimeMs) return;
     const text = isKept
       ? await this.#read(this.image)
-      : `${await this.#read(source)}\nsshKeys: ["${await this.#site.publicKey()}"]\ntimeoutScale: ${TIMEOUT_SCALE}`;
+      : [
+          await this.#read(source),
+          `sshKeys: ["${await this.#site.publicKey()}"]`,
+          ...Object.entries(this.#added).map(([name, value]) => `${name}: ${value}`),
+        ].join("\n");
     const draft = `${this.image}.new`;
     await this.#site.tool(["cp", "--sparse=always", "--remove-destination", source, draft]);
     await truncate(draft, STICK_BYTES);
