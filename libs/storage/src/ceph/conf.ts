@@ -22,6 +22,9 @@ export function monitorHosts(addresses: readonly string[]): string {
 /** ceph.conf for a small node that also runs jobs. Every daemon listens on the mesh address only. */
 export function renderCephConf({ fsid, node, monitorAddresses, layout, patience }: CephConfInput): string {
   const timeouts = new Timeouts(patience);
+  /** A period that is shortened for quick failover. It grows with the scale, up to Ceph's default. */
+  const period = (seconds: number, cephDefault: number): number =>
+    Math.min(timeouts.seconds(seconds), cephDefault);
   const sections: Record<string, Record<string, string | number | boolean>> = {
     global: {
       fsid,
@@ -52,26 +55,33 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       // With Ceph's default timeouts, the loss of one node stalls the file system for two minutes.
       mon_lease: timeouts.seconds(3),
       mon_election_timeout: timeouts.seconds(3),
-      mon_tick_interval: 2,
-      mon_client_ping_interval: 2,
+      mon_tick_interval: period(2, 5),
+      mon_client_ping_interval: period(2, 10),
       mon_client_ping_timeout: timeouts.seconds(6),
       mon_client_hunt_interval: timeouts.seconds(1),
       // A client that backs off for longer than mds_reconnect_timeout misses a failover, and is evicted.
       mon_client_hunt_interval_max_multiple: 3,
       mon_mgr_beacon_grace: timeouts.seconds(15),
-      mgr_stats_period: 2,
-      osd_heartbeat_interval: 2,
+      mgr_stats_period: period(2, 5),
+      osd_heartbeat_interval: period(2, 6),
       osd_heartbeat_grace: timeouts.seconds(10),
-      osd_mon_report_interval: 2,
+      osd_mon_report_interval: period(2, 5),
       mon_osd_adjust_heartbeat_grace: false,
       // With fewer than three OSDs there are too few peers to report a dead one, so only its missing beacon shows the failure.
       osd_beacon_report_interval: 10,
       mon_osd_report_timeout: timeouts.seconds(40),
-      mds_beacon_interval: 2,
+      mds_beacon_interval: period(2, 4),
       mds_beacon_grace: timeouts.seconds(10),
       mds_beacon_mon_down_grace: timeouts.seconds(5),
       mds_reconnect_timeout: timeouts.seconds(10),
-      mds_tick_interval: 1,
+      mds_tick_interval: period(1, 5),
+      // Ceph's defaults, scaled. A daemon with a thread that overruns its limit stops its heartbeats, or aborts.
+      ...(timeouts.scale > 1 && {
+        osd_op_thread_timeout: timeouts.seconds(15),
+        osd_op_thread_suicide_timeout: timeouts.seconds(150),
+        mds_heartbeat_grace: timeouts.seconds(15),
+        ms_connection_ready_timeout: timeouts.seconds(10),
+      }),
     },
     mon: {
       public_addr: node.address,

@@ -15,6 +15,24 @@ describe("a node's own decisions", () => {
     expect(conf).not.to.match(/\/etc\/ceph|\/var\/lib\/ceph|\/run\/ceph/);
   });
 
+  it("scales Ceph's internal timeouts, and its periods up to their defaults", () => {
+    const layout = ceph.cephLayout(ceph.STORAGE_ROOTS, uuid(1));
+    const lines = (patience: number) =>
+      ceph
+        .renderCephConf({ fsid: uuid(1), node: peer(1), monitorAddresses: [], layout, patience })
+        .split("\n");
+    expect(lines(1)).to.include.members(["mds_tick_interval = 1", "mds_beacon_interval = 2"]);
+    expect(lines(1).join()).not.to.include("osd_op_thread_timeout");
+    expect(lines(10)).to.include.members([
+      "mds_tick_interval = 5",
+      "mds_beacon_interval = 4",
+      "mds_heartbeat_grace = 150",
+      "osd_op_thread_timeout = 150",
+      "osd_op_thread_suicide_timeout = 1500",
+      "ms_connection_ready_timeout = 100",
+    ]);
+  });
+
   it("takes an OSD for purged only by a later version of the same map", () => {
     const map = healthy().osdMap;
     const record = { phase: "Ready", uuid: uuid(3), id: 2, bytes: GIB, map: { ...map, epoch: 5 } } as const;
