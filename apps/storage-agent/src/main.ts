@@ -16,8 +16,8 @@ import { openDirectories } from "./directories/index.ts";
 import { systemHost } from "./drivers/host.ts";
 import { openHome } from "./home/index.ts";
 
-/** Ceph's timeouts are tens of seconds already, so they are not stretched as far as others. */
-const MAX_TIMEOUT_SCALE = 5;
+/** Beyond this, a monitor would renew its lease too rarely for the monitors of an earlier release, which stop at 5. */
+const MAX_TIMEOUT_SCALE = 10;
 
 const logger = createLogger({ level: process.env["CLUSTER_OS_LOG_LEVEL"] ?? "info" });
 
@@ -30,9 +30,10 @@ if (limit !== undefined && limitBytes === undefined) {
   process.exit(2);
 }
 
-/** Storage must start even if bootstrap does not respond. */
+/** Storage must start even if bootstrap does not respond. The wait suits a slow node, which needs the result most. */
 async function queryTimeouts(): Promise<Timeouts> {
-  const status = await new LocalApiClient({ timeoutMs: 20_000 }).status().catch(() => undefined);
+  const bootstrap = new LocalApiClient({ timeoutMs: 10_000, timeouts: new Timeouts(MAX_TIMEOUT_SCALE) });
+  const status = await bootstrap.status().catch(() => undefined);
   systemUnits.timeouts = new Timeouts(Math.min(MAX_TIMEOUT_SCALE, Math.max(1, status?.patience ?? 1)));
   return systemUnits.timeouts;
 }

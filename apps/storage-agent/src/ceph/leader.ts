@@ -1,4 +1,4 @@
-import type { StorageClusterReport } from "@cluster-os/api";
+import { STORAGE_REPORT_MAX_AGE_MS, type StorageClusterReport } from "@cluster-os/api";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import {
   isLedBy,
@@ -14,6 +14,8 @@ import { BUSY_MS, loginAs, type CephNode } from "./node.ts";
 import { takeSnapshot } from "./queries.ts";
 
 const STEADY_MS = 10_000;
+/** The checks before a node stops or leaves need a recent report at any timeout scale. */
+const MAX_PAUSE_MS = STORAGE_REPORT_MAX_AGE_MS / 2;
 /** One change is usually followed by others, so the leader polls more often for this long. */
 const SETTLING_MS = 30_000;
 const REPORT_LIFETIME_MS = 60_000;
@@ -71,11 +73,12 @@ export class Leader {
     // A connection that has had a timeout or an error may never recover.
     let hasTimedOut = false;
     try {
-      return await this.#reconcile(async (command) => {
+      const pauseMs = await this.#reconcile(async (command) => {
         const response = await send(command);
         hasTimedOut ||= response.code === ETIMEDOUT;
         return response;
       });
+      return Math.min(this.#node.timeouts.ms(pauseMs), MAX_PAUSE_MS);
     } catch (error) {
       this.disconnect();
       throw error;
@@ -89,6 +92,7 @@ export class Leader {
     this.#connection = undefined;
   }
 
+  /** Resolves to the pause before the next round, unscaled. */
   async #reconcile(send: CephSend): Promise<number> {
     const ceph = await takeSnapshot(send, this.#last?.ceph);
     const { clock, timeouts } = this.#node;

@@ -141,7 +141,7 @@ export class Monitor {
     const { clock, logger, timeouts } = this.#node;
     if (this.#state === "InQuorum") this.#state = "OutOfQuorum";
     this.#nextRemovalCheck ??= clock.now() + timeouts.ms(REMOVAL_CHECK_MS);
-    if (clock.now() < this.#nextRemovalCheck) return BUSY_MS / 2;
+    if (clock.now() < this.#nextRemovalCheck) return timeouts.ms(BUSY_MS / 2);
     this.#state = "OutOfQuorum";
     const map = await withCeph(this.#node, this.#searching(clientLogin(this.#node)), (send) =>
       query(send, "mon dump", MonDump),

@@ -99,7 +99,7 @@ export class Osd {
     }
     if (this.#state !== "Starting") this.#state = "Down";
     this.#nextPurgeCheck ??= clock.now() + timeouts.ms(PURGE_CHECK_MS);
-    if (clock.now() < this.#nextPurgeCheck) return BUSY_MS;
+    if (clock.now() < this.#nextPurgeCheck) return timeouts.ms(BUSY_MS);
     this.#state = "Down";
     const map = await this.#readMap();
     this.#nextPurgeCheck = undefined;

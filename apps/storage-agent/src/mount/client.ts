@@ -14,7 +14,6 @@ import { z } from "zod";
 import { controlUnit } from "../ceph/daemon.ts";
 import type { CephNode } from "../ceph/node.ts";
 import { exists, readJson, readText } from "../drivers/files.ts";
-import type { Host } from "../host.ts";
 
 export type ClientKind = "kernel" | "fuse";
 
@@ -44,10 +43,10 @@ export function fuseSocket(roots: StorageRoots, name: MountTarget["name"]): stri
 }
 
 /** Whether the kernel has the CephFS client, built in or as a module. */
-export async function hasKernelClient(host: Host): Promise<boolean> {
+export async function hasKernelClient({ host, timeouts }: CephNode): Promise<boolean> {
   const isLoaded = async (): Promise<boolean> => /\tceph$/m.test(await host.readProc("filesystems"));
   if (await isLoaded()) return true;
-  await host.run("modprobe", ["ceph"], 60_000).catch(() => {});
+  await host.run("modprobe", ["ceph"], timeouts.ms(60_000)).catch(() => {});
   return isLoaded();
 }
 

@@ -12,10 +12,10 @@ import {
   stateWhileUnmounted,
   type MountProbe,
 } from "@cluster-os/storage";
-import { BUSY_MS, clientLogin, IDLE_MS, withCeph, type CephNode } from "../ceph/node.ts";
+import { BUSY_MS, clientLogin, IDLE_MS, type CephNode } from "../ceph/node.ts";
 import { query } from "../ceph/queries.ts";
 import { exists } from "../drivers/files.ts";
-import { CephConnectError } from "../host.ts";
+import { CephConnectError, type CephConnection } from "../host.ts";
 import { CephMount, hasKernelClient, type Attachment, type ClientKind, type MountTarget } from "./client.ts";
 
 type MountStatus = StorageNodeStatus["mount"];
@@ -55,6 +55,8 @@ export class MountReconciler {
   #brokenSince: number | undefined;
   #unexplainedSince: number | undefined;
   #failures = 0;
+  /** Stays open while a new file system has no MDS yet, because each connection starts a Python process. */
+  #connection: CephConnection | undefined;
 
   constructor(node: CephNode, options: MountReconcilerOptions) {
     this.#node = node;
@@ -71,6 +73,7 @@ export class MountReconciler {
   async round(): Promise<number> {
     const attachment = await this.#mount.attachment();
     if (attachment === undefined) return this.#attach();
+    this.#disconnect();
     if (attachment.id === undefined) {
       await this.#detach("flush", { state: "Starting", message: "the mount belongs to another cluster" });
       return 0;
@@ -86,6 +89,7 @@ export class MountReconciler {
 
   /** Unmounts, because the mount is not needed. */
   async release(message: string): Promise<void> {
+    this.#disconnect();
     const status: MountStatus = { state: "Starting", message };
     if ((await this.#mount.attachment()) !== undefined) await this.#detach("flush", status);
     this.#status = status;
@@ -104,9 +108,12 @@ export class MountReconciler {
     }
     if (this.#status === undefined) report("not mounted yet");
     this.#brokenSince ??= clock.now();
-    const pause = clock.now() - this.#brokenSince < timeouts.ms(EAGER_MS) ? BUSY_MS : IDLE_MS;
+    const busyMs = timeouts.ms(BUSY_MS);
+    const pause =
+      clock.now() - this.#brokenSince < timeouts.ms(EAGER_MS) ? busyMs : Math.max(busyMs, IDLE_MS);
 
     const service = await this.#queryCeph();
+    if (service !== "down" || wasEverMounted) this.#disconnect();
     const unexplainedForMs = this.#unexplainedForMs(service);
     if (service !== "serving" && service !== "degraded") {
       // Before the first mount, a rejected key only means that the leader has yet to add it.
@@ -122,7 +129,7 @@ export class MountReconciler {
       if (unexplainedForMs >= timeouts.ms(OWN_FAULT_MS)) this.#failures += 1;
       report(describeError(error));
       logger.warn("cannot mount", { path: this.#options.target.path, client, error: describeError(error) });
-      return this.#failures < MOUNT_ATTEMPTS ? BUSY_MS : 3 * IDLE_MS;
+      return this.#failures < MOUNT_ATTEMPTS ? busyMs : Math.max(busyMs, 3 * IDLE_MS);
     }
     logger.info("mounted the file system", { path: this.#options.target.path, client });
     this.#brokenSince = this.#unexplainedSince = undefined;
@@ -132,13 +139,14 @@ export class MountReconciler {
   /** The kernel's client, unless it keeps failing: then the two alternate. */
   async #chooseClient(): Promise<ClientKind> {
     const triesFuse = this.#failures >= 2 && this.#failures % 2 === 0;
-    return !triesFuse && (await hasKernelClient(this.#node.host)) ? "kernel" : "fuse";
+    return !triesFuse && (await hasKernelClient(this.#node)) ? "kernel" : "fuse";
   }
 
   async #repair(attachment: Attachment, probe: Exclude<MountProbe, "ok">): Promise<number> {
     const { clock, logger, timeouts } = this.#node;
     this.#brokenSince ??= clock.now();
     const service = probe === "disconnected" ? "serving" : await this.#queryCeph();
+    this.#disconnect();
     const { state, replace } = evaluateBrokenMount({
       probe,
       brokenForMs: clock.now() - this.#brokenSince,
@@ -148,7 +156,7 @@ export class MountReconciler {
     const message = probe === "disconnected" ? "ceph-fuse has exited" : EXPLANATIONS[service];
     if (state !== undefined || this.#status?.id !== attachment.id)
       this.#status = { state: state ?? "Unavailable", ...attachment, message };
-    if (!replace) return 2 * BUSY_MS;
+    if (!replace) return timeouts.ms(2 * BUSY_MS);
     const clientState = await this.#mount.clientState();
     logger.warn("replacing a dead mount", { path: this.#options.target.path, probe, clientState });
     await this.#detach("abort", { state: "MountFailed", message });
@@ -170,13 +178,18 @@ export class MountReconciler {
     this.#brokenSince = this.#unexplainedSince = undefined;
   }
 
+  #disconnect(): void {
+    this.#connection?.[Symbol.dispose]();
+    this.#connection = undefined;
+  }
+
+  /** Leaves the connection open. */
   async #queryCeph(): Promise<Service> {
     try {
-      return await withCeph(this.#node, clientLogin(this.#node), async (send) => {
-        const filesystems = await query(send, "fs dump", FsDump);
-        if (!hasActiveMds(filesystems)) return "down";
-        return isServing(await query(send, "status", CephStatus), filesystems) ? "serving" : "degraded";
-      });
+      const { send } = (this.#connection ??= await this.#node.host.connectCeph(clientLogin(this.#node)));
+      const filesystems = await query(send, "fs dump", FsDump);
+      if (!hasActiveMds(filesystems)) return "down";
+      return isServing(await query(send, "status", CephStatus), filesystems) ? "serving" : "degraded";
     } catch (error) {
       this.#node.logger.debug("cannot query Ceph", { error: describeError(error) });
       return error instanceof CephConnectError && error.isDenied ? "denied" : "unreachable";

@@ -19,7 +19,7 @@ class RunningNode extends TestNode implements AsyncDisposable {
   readonly #stopping = new AbortController();
   #running: Promise<void> | undefined;
 
-  async start(): Promise<void> {
+  async start(timeouts = Timeouts.DEFAULT): Promise<void> {
     const recorded = readFileSync(RECORDED, "utf8");
     const { fsid } = (JSON.parse(recorded) as { status: { fsid: string } }).status;
     const answers = JSON.parse(recorded.replaceAll(fsid, FSID)) as Record<string, unknown>;
@@ -49,7 +49,7 @@ class RunningNode extends TestNode implements AsyncDisposable {
         mountPoint: `${this.directory}/mount`,
         limitBytes: undefined,
         host: { ...this.node.host, queryDaemon: askDaemon },
-        queryTimeouts: async () => Timeouts.DEFAULT,
+        queryTimeouts: async () => timeouts,
         openHome: part,
         openDirectories: part,
         clock: this.node.clock,
@@ -115,6 +115,17 @@ describe("a running agent", function () {
     // A round sets one timer, and a probe another.
     expect(timers.mock.callCount() / 2, "timers a minute").to.be.within(50, 110);
     expect(node.probed.filter((call) => call === `stat ${node.directory}/mount`).length).to.be.at.least(22);
+  });
+
+  it("queries Ceph less often on a slow node, but often enough for the safety checks", async () => {
+    await using node = new RunningNode();
+    await node.start(new Timeouts(10));
+    const observations = new Set<string | undefined>();
+    for (let step = 0; step < 12; step++) {
+      await node.pass(10_000);
+      observations.add(node.report().cluster?.observedAt);
+    }
+    expect(observations.size).to.be.within(4, 6);
   });
 
   it("rewrites an unchanged report well before node-agent considers it stale", async () => {

@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { writeConfiguration } from "../../src/ceph/configuration.ts";
 import { MountReconciler } from "../../src/mount/reconciler.ts";
@@ -49,6 +50,22 @@ describe("the mount", () => {
       1,
     );
     expect(test.ran.join()).not.to.include(KEY);
+  });
+
+  it("waits for a new file system over one connection, at a scaled period", async () => {
+    using test = new TestNode();
+    Object.assign(test.node, { timeouts: new Timeouts(10) });
+    const reconciler = (await setUp(test)).open();
+    test.answers = { "fs dump": { filesystems: [] } };
+    await test.rounds(reconciler, 5);
+    expect(await reconciler.round()).to.equal(10_000);
+    expect(test.connections).to.deep.equal({ opened: 1, closed: 0 });
+    test.answers = undefined;
+    expect(await reconciler.round()).to.equal(20_000);
+    test.answers = SERVING;
+    await test.rounds(reconciler, 2);
+    expect(reconciler.status()?.state).to.equal("Mounted");
+    expect(test.connections).to.deep.equal({ opened: 2, closed: 2 });
   });
 
   it("stays through an outage, and is replaced if it is still dead afterwards", async () => {
