@@ -95,6 +95,7 @@ export class StorageReconciler {
     await this.#secrets.requestRecovery(recoverFrom, signal);
     const generation = metadata.generation ?? 0;
     const { nodes } = membership;
+    const maxReportAgeMs = timeouts.ms(STORAGE_REPORT_MAX_AGE_MS);
     this.latest = planFilesystemStatus({
       spec,
       generation,
@@ -103,18 +104,19 @@ export class StorageReconciler {
       wait,
       nodes,
       wallTime,
+      maxReportAgeMs,
     });
     await this.#writeStatus(filesystem, this.latest.status, signal);
     if (recoverFrom.length > 0) return again(timeouts.ms(RECOVERY_RECHECK_MS));
     // A report must not outlive its maximum age in the status.
-    const report = state && newestReport(state, nodes, wallTime);
+    const report = state && newestReport(state, nodes, wallTime, maxReportAgeMs);
     const ageMs =
       report?.isRecent === true ? Math.abs(wallTime - Date.parse(report.cluster.observedAt)) : Infinity;
     const isSteady =
       wait === undefined &&
-      ageMs + STEADY_RECHECK_MS <= STORAGE_REPORT_MAX_AGE_MS &&
+      ageMs + timeouts.ms(STEADY_RECHECK_MS) <= maxReportAgeMs &&
       [...timers.since.keys()].every((fact) => fact.startsWith("up "));
-    return again(isSteady ? STEADY_RECHECK_MS : RECHECK_MS);
+    return again(timeouts.ms(isSteady ? STEADY_RECHECK_MS : RECHECK_MS));
   }
 
   #membership({ nodeSelector }: SharedFilesystemSpec): Pick<PlacementInput, "nodes" | "revoked" | "deleted"> {

@@ -62,14 +62,13 @@ export function newestReport(
   state: PlacementState,
   nodes: readonly StorageNode[],
   wallTime: number,
+  maxAgeMs: number = STORAGE_REPORT_MAX_AGE_MS,
 ): LeaderReport | undefined {
   const reports = nodes.flatMap((leader) => {
     const { cluster, fsid, stale } = leader.storage ?? {};
     if (!cluster || fsid !== state.fsid || !actsAsMonitor(state, leader.name)) return [];
     const ageMs = Math.abs(wallTime - Date.parse(cluster.observedAt));
-    return [
-      { leader, cluster, ageMs, isRecent: leader.isUp && !stale && ageMs <= STORAGE_REPORT_MAX_AGE_MS },
-    ];
+    return [{ leader, cluster, ageMs, isRecent: leader.isUp && !stale && ageMs <= maxAgeMs }];
   });
   return reports.toSorted((left, right) => left.ageMs - right.ageMs)[0];
 }

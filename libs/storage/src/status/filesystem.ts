@@ -23,6 +23,8 @@ export interface FilesystemObserved {
   readonly wait: PlacementWait | undefined;
   readonly nodes: readonly StorageNode[];
   readonly wallTime: number;
+  /** How old a report may be for the conditions. Decisions about data keep to STORAGE_REPORT_MAX_AGE_MS. */
+  readonly maxReportAgeMs?: number;
 }
 
 type ConditionState = Pick<ObservedCondition, "status" | "reason" | "message">;
@@ -39,7 +41,7 @@ export function planFilesystemStatus(observed: FilesystemObserved): {
   readonly cluster: StorageClusterReport | undefined;
 } {
   const { spec, state, nodes, previous, generation, wallTime } = observed;
-  const report = state && newestReport(state, nodes, wallTime);
+  const report = state && newestReport(state, nodes, wallTime, observed.maxReportAgeMs);
   const isUsable = report?.isRecent && report.cluster.created && !spec.disabled && !observed.wait;
   const cluster = isUsable ? report.cluster : undefined;
   const states = {
@@ -56,7 +58,8 @@ export function planFilesystemStatus(observed: FilesystemObserved): {
       ),
     previous?.conditions ?? [],
   );
-  const hasUserFiles = userFiles(observed, cluster !== undefined);
+  const isCurrent = state !== undefined && newestReport(state, nodes, wallTime)?.isRecent === true;
+  const hasUserFiles = userFiles(observed, cluster !== undefined && isCurrent);
   const status = {
     ...(state ? { fsid: state.fsid, nodes: nodeEntries(state, nodes, cluster) } : unadopted(nodes)),
     ...sizes(report),

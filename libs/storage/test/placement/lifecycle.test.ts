@@ -2,6 +2,7 @@ import { mayLeave, mayStop } from "@cluster-os/api";
 import { randomInteger, seededRng } from "@cluster-os/std";
 import { expect } from "chai";
 import { nodeSpecsOf } from "../../src/placement/index.ts";
+import { planFilesystemStatus } from "../../src/status/index.ts";
 import { GIB, Model } from "./model.ts";
 
 const FOREIGN = "11111111-1111-4111-8111-111111111111";
@@ -12,6 +13,28 @@ const leave = (model: Model, name: string) => mayLeave({ status: model.status! }
 
 describe("storage placement", function () {
   this.timeout(120_000);
+
+  it("stays Ready on a slow node with an old report, which still lets no node leave", () => {
+    const model = grown("abc");
+    const wallTime = model.now + 120_000;
+    const statusWith = (maxReportAgeMs: number) =>
+      planFilesystemStatus({
+        spec: model.spec,
+        generation: 1,
+        previous: model.status,
+        state: model.state,
+        wait: undefined,
+        nodes: [...model.machines.values()].map(({ node }) => node),
+        wallTime,
+        maxReportAgeMs,
+      }).status;
+    const readyWith = (maxAgeMs: number) =>
+      statusWith(maxAgeMs).conditions?.find(({ type }) => type === "Ready")?.status;
+    expect(readyWith(60_000)).not.to.equal("True");
+    expect(readyWith(600_000)).to.equal("True");
+    expect(mayLeave({ status: statusWith(600_000) }, "a", wallTime).verdict).to.equal("wait");
+    expect(statusWith(600_000).hasUserFiles).to.equal(statusWith(60_000).hasUserFiles);
+  });
 
   describe("creation and growth", () => {
     it("creates the file system on the best node at once, with a client key for every node", () => {
