@@ -20,14 +20,14 @@ const PORT_CHECK_MS = 5000;
 
 /** Runs haproxy with the desired state. */
 export class Door {
-  readonly #context: Pick<RoleContext, "clock" | "logger">;
+  readonly #context: Pick<RoleContext, "clock" | "logger" | "timeouts">;
   readonly #host: JupyterHost;
   #status: JupyterNodeStatus | undefined;
   #failure: { readonly digest: string; readonly at: Instant } | undefined;
   readonly #rounds = new Notifier();
   readonly statusChanged: Trigger = distinct(this.#rounds.trigger, () => this.#status?.frontDoor);
 
-  constructor(context: Pick<RoleContext, "clock" | "logger">, host: JupyterHost) {
+  constructor(context: Pick<RoleContext, "clock" | "logger" | "timeouts">, host: JupyterHost) {
     this.#context = context;
     this.#host = host;
   }
@@ -56,7 +56,7 @@ export class Door {
     // Reading the socket tables is slow on a busy node, and only matters while a port is not ours.
     const hasBothPorts = unit === "active" && running?.ports.includes("80/tcp") === true;
     const listening = !spec || hasBothPorts ? [] : await host.listeningPorts();
-    const plan = planDoor({ spec, unit, running, listening });
+    const plan = planDoor({ spec, unit, running, listening }, this.#context.timeouts);
     if (plan.action === "wait") return undefined;
     // The firewall closes before another process can take the port.
     if (plan.action === "close" || plan.action === "start") await host.remove(RUNNING);

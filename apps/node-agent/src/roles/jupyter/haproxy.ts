@@ -1,4 +1,5 @@
 import type { CertifiedKey, FrontDoorSpec } from "@cluster-os/api";
+import { Timeouts } from "@cluster-os/std";
 
 export const HAPROXY_CONFIG = "haproxy.cfg";
 export const HAPROXY_FILES: readonly string[] = [
@@ -38,13 +39,17 @@ const AWAY_PAGE = `<!doctype html>
 const UNTRUSTED_HEADERS = ["Forwarded", "X-Forwarded-Host", "X-Forwarded-Port", "X-Real-Ip", "X-Scheme"];
 
 /** haproxy's files by name. The config file is last. No text of a user gets into it. */
-export function renderHaproxy(spec: FrontDoorSpec, layout: Layout): ReadonlyMap<string, string> {
+export function renderHaproxy(
+  spec: FrontDoorSpec,
+  layout: Layout,
+  timeouts = Timeouts.DEFAULT,
+): ReadonlyMap<string, string> {
   const { cluster, site } = spec;
   return new Map([
     ...(cluster ? [["cluster.pem", bundle(cluster)] as const, ["ca.crt", cluster.ca] as const] : []),
     ...(site ? [["site.pem", bundle(site)] as const] : []),
     ["away.html", AWAY_PAGE] as const,
-    [HAPROXY_CONFIG, config(spec, layout)] as const,
+    [HAPROXY_CONFIG, config(spec, layout, timeouts)] as const,
   ]);
 }
 
@@ -52,7 +57,11 @@ function bundle({ certificate, key }: CertifiedKey): string {
   return `${certificate.trim()}\n${key.trim()}\n`;
 }
 
-function config({ cluster, site, backend }: FrontDoorSpec, { directory, https, http, user }: Layout): string {
+function config(
+  { cluster, site, backend }: FrontDoorSpec,
+  { directory, https, http, user }: Layout,
+  timeouts: Timeouts,
+): string {
   // The first is the default, for clients that connect by address.
   const certificates = [...(cluster ? ["cluster.pem"] : []), ...(site ? ["site.pem"] : [])];
   const away = `content-type "text/html; charset=utf-8" file ${directory}/away.html hdr Cache-Control no-store hdr Retry-After 10`;
@@ -66,6 +75,8 @@ function config({ cluster, site, backend }: FrontDoorSpec, { directory, https, h
     "  maxconn 4000",
     "  # Never share a port with another program.",
     "  noreuseport",
+    "  # The HTTP client is unused, and loading the system's CAs for it takes most of the start time.",
+    "  httpclient.ssl.verify none",
     "  ssl-default-bind-options ssl-min-ver TLSv1.2",
     "",
     "defaults",
@@ -78,8 +89,8 @@ function config({ cluster, site, backend }: FrontDoorSpec, { directory, https, h
     "  srvtcpka-cnt 4",
     "  option clitcpka",
     "  retries 1",
-    "  timeout connect 4s",
-    "  timeout http-request 30s",
+    `  timeout connect ${timeouts.seconds(4)}s`,
+    `  timeout http-request ${timeouts.seconds(30)}s`,
     "  timeout http-keep-alive 60s",
     "  timeout client 10m",
     "  timeout client-fin 30s",

@@ -7,6 +7,7 @@ import {
   type RunningFrontDoor,
 } from "@cluster-os/api";
 import type { UnitState } from "@cluster-os/host";
+import type { Timeouts } from "@cluster-os/std";
 import { renderHaproxy } from "./haproxy.ts";
 
 export interface DoorFacts {
@@ -30,7 +31,7 @@ export type DoorPlan =
     };
 
 /** Decides what to do with haproxy. It takes only ports that are free. */
-export function planDoor({ spec, unit, running, listening }: DoorFacts): DoorPlan {
+export function planDoor({ spec, unit, running, listening }: DoorFacts, timeouts?: Timeouts): DoorPlan {
   if (!spec?.cluster && !spec?.site) return { action: "close", status: { frontDoor: "Off" } };
   if (unit === "activating" || unit === "deactivating") return { action: "wait" };
   const isActive = unit === "active";
@@ -44,12 +45,16 @@ export function planDoor({ spec, unit, running, listening }: DoorFacts): DoorPla
     frontDoor: "Serving",
     ...(!hasHttp && { message: portInUse(80, "http:// is not redirected to https://") }),
   };
-  const files = renderHaproxy(spec, {
-    directory: JUPYTER_RUN_DIRECTORY,
-    https: "0.0.0.0:443",
-    http: hasHttp ? "0.0.0.0:80" : undefined,
-    user: "haproxy",
-  });
+  const files = renderHaproxy(
+    spec,
+    {
+      directory: JUPYTER_RUN_DIRECTORY,
+      https: "0.0.0.0:443",
+      http: hasHttp ? "0.0.0.0:80" : undefined,
+      user: "haproxy",
+    },
+    timeouts,
+  );
   const digest = createHash("sha256")
     .update(JSON.stringify([...files]))
     .digest("hex");
