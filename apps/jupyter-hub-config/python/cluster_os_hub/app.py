@@ -28,6 +28,8 @@ from .web_client import TIMEOUT_SCALE
 
 OPERATOR = "cluster-os-operator"
 CULLER = "idle-culler"
+#: The period of the checks of the proxy's routes and of each server.
+POLL_SECONDS = round(max(10, 3 * TIMEOUT_SCALE))
 
 
 class Hub(JupyterHub):
@@ -53,7 +55,7 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     c.JupyterHub.template_paths = [str(Path(__file__).parent / "templates")]
     c.JupyterHub.tornado_settings = {"slow_spawn_timeout": 0, "cookie_options": {"secure": True}}
     # A restarted proxy has no routes until the hub's next check.
-    c.JupyterHub.last_activity_interval = 10
+    c.JupyterHub.last_activity_interval = POLL_SECONDS
     c.JupyterHub.allow_named_servers = True
     c.JupyterHub.named_server_limit_per_user = 2
     c.ConfigurableHTTPProxy.should_start = False
@@ -78,7 +80,7 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     c.Spawner.start_timeout = START_SECONDS + 60
     # After a restart, the hub stops every server that does not respond within this time.
     c.Spawner.http_timeout = round(120 * TIMEOUT_SCALE)
-    c.Spawner.poll_interval = 10
+    c.Spawner.poll_interval = POLL_SECONDS
 
     _add_services(c, cluster, environ)
     return c

@@ -69,7 +69,7 @@ class PodSpawner(KubeSpawner):
         for _ in range(40):
             if await self._read() is None:
                 return
-            await asyncio.sleep(0.25)
+            await asyncio.sleep(0.25 * TIMEOUT_SCALE)
 
     async def _create(self, launch: Launch) -> Progress:
         self._environment = launch.environment | {

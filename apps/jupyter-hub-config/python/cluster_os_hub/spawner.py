@@ -137,7 +137,7 @@ class ClusterSpawner(Spawner):
             if time.monotonic() > deadline:
                 raise SpawnFailure(f"Your account is not ready ({reason}). Ask an administrator.")
             self._message = f"Waiting for your account ({reason})."
-            await asyncio.sleep(1)
+            await asyncio.sleep(TIMEOUT_SCALE)
 
     def _save(self) -> None:
         """JupyterHub saves the state only after a start, so an earlier crash would leave the job behind."""
