@@ -190,7 +190,8 @@ export class SlurmReconciler {
     const written = Object.assign({}, cluster.spec, { jobConfinement: this.#confinement.render });
     let planned: PlannedConfig;
     try {
-      planned = withServices(renderConfig(NAME, written, known, this.#holder), observed, present);
+      const rendered = renderConfig(NAME, written, known, this.#holder, this.#options.timeouts);
+      planned = withServices(rendered, observed, present);
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error;
       return { error: error.message };

@@ -1,5 +1,5 @@
 import type { SlurmClusterSpec } from "@cluster-os/api";
-import { compareText } from "@cluster-os/std";
+import { compareText, type Timeouts } from "@cluster-os/std";
 
 export interface Parameter {
   readonly name: string;
@@ -39,6 +39,16 @@ const CONFINED = {
   TaskPlugin: "task/cgroup,task/affinity",
 };
 
+/** SLURM's own defaults, scaled. SLURM logs a warning in every command if MessageTimeout is above 100. */
+function scaledTimeouts(timeouts: Timeouts): Readonly<Record<string, string>> {
+  if (timeouts.scale === 1) return {};
+  return {
+    BatchStartTimeout: String(timeouts.seconds(10)),
+    MessageTimeout: String(Math.min(100, timeouts.seconds(10))),
+    TCPTimeout: String(timeouts.seconds(2)),
+  };
+}
+
 /** slurmd refuses to start if both this option and a cgroup enforce memory limits. */
 function withoutOverMemoryKill({ name, value }: Parameter): readonly Parameter[] {
   if (name.toLowerCase() !== "jobacctgatherparams") return [{ name, value }];
@@ -57,12 +67,14 @@ export function parametersOf(
   extra: SlurmClusterSpec["extraConfiguration"],
   memoryPerCpu: number | undefined,
   { hasStorage, isConfined }: Readonly<Record<"hasStorage" | "isConfined", boolean>>,
+  timeouts: Timeouts,
 ): readonly Parameter[] {
   const configured = new Set(extra.map(({ name }) => name.toLowerCase()));
   const setsDefaultMemory =
     memoryPerCpu !== undefined && !DEFAULT_MEMORY_PARAMETERS.some((name) => configured.has(name));
   const defaults = {
     ...DEFAULTS,
+    ...scaledTimeouts(timeouts),
     ...(isConfined && CONFINED),
     ...(hasStorage && WITH_STORAGE),
     ...(setsDefaultMemory && { DefMemPerCPU: String(memoryPerCpu) }),

@@ -6,7 +6,7 @@ import {
   type SlurmConfig,
   type SlurmNodeSettings,
 } from "@cluster-os/api";
-import { compareText } from "@cluster-os/std";
+import { compareText, Timeouts } from "@cluster-os/std";
 import ejs from "ejs";
 import { isConfined } from "./confinement.ts";
 import { gpuSettings, gresLines, WITHHELD_GRES } from "./gpus.ts";
@@ -42,11 +42,12 @@ export function renderConfig(
   rawSpec: unknown,
   known: readonly SlurmNode[],
   controller?: string,
+  timeouts = Timeouts.DEFAULT,
 ): SlurmConfig {
   const spec = parseSpec(rawSpec);
   const nodes = selectNodes(known, spec.nodeLabels, controller);
   for (const { name } of nodes) checkWord(name, "a node name");
-  const files = filesOf(cluster, spec, nodes);
+  const files = filesOf(cluster, spec, nodes, timeouts);
   return {
     hash: hashOfFiles(files),
     files,
@@ -58,6 +59,7 @@ function filesOf(
   cluster: string,
   spec: SlurmClusterSpec,
   nodes: readonly SlurmNode[],
+  timeouts: Timeouts,
 ): Record<string, string> {
   const switches = spec.topology && switchesOf(nodes, spec.topology.label);
   const shares = nodes.map((node) => shareIn(node, spec).jobs);
@@ -75,10 +77,15 @@ function filesOf(
       maxNodes: MAX_NODES,
       database: spec.database,
       isTree: switches !== undefined,
-      parameters: parametersOf(spec.extraConfiguration, memoryPerCpu(shares), {
-        hasStorage: nodes.some(({ hasStorage }) => hasStorage === true),
-        isConfined: isConfined(spec),
-      }),
+      parameters: parametersOf(
+        spec.extraConfiguration,
+        memoryPerCpu(shares),
+        {
+          hasStorage: nodes.some(({ hasStorage }) => hasStorage === true),
+          isConfined: isConfined(spec),
+        },
+        timeouts,
+      ),
       nodeSets: nodeSetsOf(spec.partitions),
       partitions: partitionLines(spec.partitions),
     }),

@@ -1,5 +1,6 @@
 import { slurmNodeOf, ConfigurationError, memoryPerCpu, renderConfig, shareOf } from "@cluster-os/slurm";
 import { INVALID_SPECS } from "@cluster-os/api/testing";
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import fc from "fast-check";
 import { MIXED, node, RICH, THREE } from "./fixtures.ts";
@@ -28,6 +29,16 @@ describe("renderConfig", () => {
 
   it("renders a full spec for mixed nodes", () => {
     expectGolden("rich.txt", asText(renderConfig("default", RICH, MIXED)));
+  });
+
+  it("scales SLURM's timeouts, unless the spec sets them", () => {
+    const spec = { extraConfiguration: [{ name: "TCPTimeout", value: "7" }] };
+    const { files } = renderConfig("default", spec, THREE, undefined, new Timeouts(20));
+    expect(files["slurm.conf"]?.match(/^(BatchStart|Message|TCP)Timeout=.*/gm)).to.deep.equal([
+      "BatchStartTimeout=200",
+      "MessageTimeout=100",
+      "TCPTimeout=7",
+    ]);
   });
 
   it("enables GPU detection with NVML", () => {
