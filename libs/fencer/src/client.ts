@@ -15,16 +15,19 @@ export function bootTimeMs(): number {
   return Math.floor(uptime() * 1000);
 }
 
-const TIMEOUT_MS = 2000;
+/** The default time to wait for a response. */
+export const FENCER_TIMEOUT_MS = 2000;
 /** A response is one short line. */
 const RESPONSE_MAX_CHARACTERS = 4096;
 
 /** A client for the fencer's socket. It opens one connection per request, so the fencer may restart between requests. */
 export class FencerClient {
   readonly #path: string;
+  readonly #timeoutMs: number;
 
-  constructor(path: string) {
+  constructor(path: string, timeoutMs = FENCER_TIMEOUT_MS) {
     this.#path = path;
+    this.#timeoutMs = timeoutMs;
   }
 
   status(signal?: AbortSignal): Promise<FencerStatus> {
@@ -46,7 +49,7 @@ export class FencerClient {
   }
 
   async #request(request: string, signal?: AbortSignal): Promise<FencerStatus> {
-    const timeout = AbortSignal.timeout(TIMEOUT_MS);
+    const timeout = AbortSignal.timeout(this.#timeoutMs);
     try {
       const line = await exchange(
         this.#path,

@@ -1,7 +1,7 @@
 import { SlurmClusterSpecSchema } from "@cluster-os/api";
-import { toBase64, utf8 } from "@cluster-os/std";
+import { Timeouts, toBase64, utf8 } from "@cluster-os/std";
 import { expect } from "chai";
-import { desiredDatabase } from "../../src/roles/slurm/database.ts";
+import { desiredDatabase, managedEnvironment } from "../../src/roles/slurm/database.ts";
 
 const SPEC = SlurmClusterSpecSchema.parse({ database: { host: "db.example.org" } });
 const secret = (username: string, password: string) => ({
@@ -9,6 +9,10 @@ const secret = (username: string, password: string) => ({
 });
 
 describe("slurm: the desired state of the database", () => {
+  it("passes timeoutScale to the scripts of the managed database", () => {
+    expect(managedEnvironment("cluster", new Timeouts(10)).split("\n")).to.include("TIMEOUT_SCALE=10");
+  });
+
   it("is absent without a database in the spec, whatever the Secret contains", () => {
     expect(desiredDatabase(SlurmClusterSpecSchema.parse({}), secret("slurm", "1"))).to.equal(undefined);
   });

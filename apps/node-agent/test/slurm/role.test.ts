@@ -246,6 +246,16 @@ describe("slurm: the role", () => {
     expect(world.leaseDuration).to.equal(60);
   });
 
+  it("scales the period of fencing only while half of the Lease is left", async () => {
+    const world = new World(new Timeouts(10));
+    const { signal } = new AbortController();
+    world.controller = RUNS;
+    expect(await world.role.renew(signal)).to.equal(5000);
+    expect(await world.role.extendByMajority(signal)).to.equal(5000);
+    world.now += 30_000;
+    expect(await world.role.extendByMajority(signal)).to.equal(500);
+  });
+
   it("changes neither the Lease nor the deadline if another node holds the Lease", async () => {
     const world = new World();
     world.api = apiObjects({ lease: lease({ holder: OTHER.name }) });

@@ -112,6 +112,14 @@ export class ControllerRole {
     return this.#desired !== undefined;
   }
 
+  /** Whether slurmctld may run for at least half of the Lease's duration without another extension. */
+  get hasTimeToSpare(): boolean {
+    const desired = this.#desired;
+    if (!desired || desired.lease.isReleaseWanted || this.#ranIn !== desired.lease.epoch) return false;
+    const ageMs = this.#options.clock.now() - this.#renewedAt;
+    return this.#scope === "controller" && ageMs < (this.#leaseSeconds(desired) * 1000) / 2;
+  }
+
   /** True from the election until slurmctld may run. No job can be submitted in that time, so rounds should be fast. */
   isTakingOver(desired: DesiredController | undefined): boolean {
     if (!desired || desired.lease.isReleaseWanted || this.#ranIn === desired.lease.epoch) return false;

@@ -9,11 +9,12 @@ import {
 import type { UnitState } from "@cluster-os/host";
 import {
   ConfigurationError,
+  managedClusterId,
   managedClusterOf,
   renderDatabaseConfig,
   renderManagedDatabaseConfig,
 } from "@cluster-os/slurm";
-import { utf8 } from "@cluster-os/std";
+import { utf8, type Timeouts } from "@cluster-os/std";
 import type { Signer } from "./files.ts";
 import { secretDigest } from "./keys.ts";
 import { isUp } from "./unit-state.ts";
@@ -74,6 +75,11 @@ export function planDatabase(
   if (desired === undefined) return runs ? [{ kind: "stop-database" }] : [];
   if ("trouble" in desired || (runs && observed.digest === databaseDigest(desired.conf))) return [];
   return [{ kind: "start-database", setting: desired }];
+}
+
+/** The environment file of the scripts that run the managed database. */
+export function managedEnvironment(cluster: string, timeouts: Timeouts): string {
+  return `MANAGED_CLUSTER=${cluster}\nMANAGED_CLUSTER_ID=${managedClusterId(cluster)}\nTIMEOUT_SCALE=${timeouts.seconds(1)}\n`;
 }
 
 /** Identifies a slurmdbd.conf without revealing its password. */

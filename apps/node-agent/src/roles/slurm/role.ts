@@ -50,7 +50,7 @@ export interface SlurmRoleOptions extends Pick<
   readonly state: SlurmState;
 }
 
-/** The period of fencing, of a release, and of retries after an error. `timeoutScale` does not apply. */
+/** The period of fencing, of a release, and of retries after an error. */
 const FENCING_MS = 500;
 const TAKEOVER_MS = 100;
 /** The pause after a change or a failed action. It also limits how fast a unit that keeps exiting is started again. */
@@ -146,7 +146,7 @@ export class SlurmRole {
 
   /** Reconciles keys, names, files, units and the controller. */
   async reconcile(signal: AbortSignal): Promise<number> {
-    const { kube, driver, clock } = this.#options;
+    const { kube, driver, clock, timeouts } = this.#options;
     await using pause = new AsyncDisposableStack();
     const untilSwitchMs = this.#switchInMs;
     if (untilSwitchMs < SWITCH_MS) await this.#awaitSwitch(untilSwitchMs, pause, signal);
@@ -176,7 +176,7 @@ export class SlurmRole {
       ? FENCING_MS
       : isSettled
         ? this.#resyncAt - now
-        : RECHECK_MS;
+        : timeouts.ms(RECHECK_MS);
     return Math.max(0, Math.min(periodMs, beforeSwitchMs));
   }
 
@@ -196,13 +196,13 @@ export class SlurmRole {
     const controller = desired === NOT_A_MEMBER ? undefined : desired.controller;
     await this.#controller.renew(kube, controller, signal);
     if (!controller) return RESYNC_MS;
-    return this.#controller.isTakingOver(controller) ? TAKEOVER_MS : FENCING_MS;
+    return this.#controller.isTakingOver(controller) ? TAKEOVER_MS : this.#fencingMs;
   }
 
   /** Extends slurmctld's deadline through a majority of the replicas, which needs no API. */
   async extendByMajority(signal: AbortSignal): Promise<number> {
     await this.#controller.extendByMajority(signal);
-    return this.#controller.isHolder ? FENCING_MS : RESYNC_MS;
+    return this.#controller.isHolder ? this.#fencingMs : RESYNC_MS;
   }
 
   /** Keeps slurmctld running while node-agent restarts. Call it after the loops have ended. */
@@ -239,6 +239,11 @@ export class SlurmRole {
     if (!this.#computed || !isDeepStrictEqual(inputs, this.#computed.inputs))
       this.#computed = { inputs, desired: desiredSlurm(objects, self) };
     return this.#computed.desired;
+  }
+
+  /** A majority extends the deadline by a few seconds at any `timeoutScale`, so the period is scaled only while the Lease covers it. */
+  get #fencingMs(): number {
+    return this.#controller.hasTimeToSpare ? this.#options.timeouts.ms(FENCING_MS) : FENCING_MS;
   }
 
   /** Infinity if no key switch is scheduled. */

@@ -59,7 +59,7 @@ export function activityOf(objects: SlurmObjects | undefined): unknown {
 /** Builds the node's SLURM status, and decides when that needs a query to slurmctld. */
 export class SlurmStatus {
   readonly #options: SlurmStatusOptions;
-  readonly #views = new QuerySchedule({ busyMs: VIEW_MS, idleMs: 120_000, settleMs: 10_000 });
+  readonly #views: QuerySchedule;
   readonly #manages: QuerySchedule;
   #startedAt: Instant | undefined;
   #viewedAt: Instant = -Infinity;
@@ -75,6 +75,7 @@ export class SlurmStatus {
     this.#options = options;
     const { timeouts } = options;
     const busyMs = timeouts.ms(5000);
+    this.#views = new QuerySchedule({ busyMs: Math.max(VIEW_MS, busyMs), idleMs: 120_000, settleMs: 10_000 });
     this.#manages = new QuerySchedule({
       busyMs,
       idleMs: Math.max(60_000, busyMs),
@@ -149,7 +150,7 @@ export class SlurmStatus {
       !this.#options.registration.isForgotten &&
       this.#unreachableSince === undefined;
     if (isConfirmed) return this.#views.dueAt;
-    return this.#viewedAt + Math.min(VIEW_MS, this.#options.timeouts.ms(STATUS_MS));
+    return this.#viewedAt + this.#options.timeouts.ms(STATUS_MS);
   }
 
   /** Without renewals of the Lease, either the controller has failed or this node is cut off and misses the events. */

@@ -17,7 +17,7 @@ export async function rotateCompletions(timeouts: Timeouts, signal: AbortSignal)
   const { size } = await stat(join(directory, COMPLETIONS)).catch(() => ({ size: 0 }));
   const plan = planCompletions(names, size);
   if (!plan && !isPartOpen(names)) return;
-  const pid = (await slurmctldStatus(signal))?.pid ?? 0;
+  const pid = (await slurmctldStatus(timeouts, signal))?.pid ?? 0;
   if (pid === 0) return;
   if (plan) await rename(join(directory, COMPLETIONS), join(directory, plan.aside));
   // SIGUSR2 makes slurmctld reopen its logs; until then it writes to the rotated part. Only its own user may signal it.

@@ -82,7 +82,7 @@ export async function installAndReload(
   timeouts: Timeouts,
   signal: AbortSignal,
 ): Promise<"taken" | "ended" | "down"> {
-  const pid = (await slurmctldStatus(signal))?.pid ?? 0;
+  const pid = (await slurmctldStatus(timeouts, signal))?.pid ?? 0;
   if (pid !== 0) await writeHash(SLURM_PATHS.controller, UNKNOWN);
   await install(files);
   const outcome = pid === 0 ? "down" : (await reloadSlurmctld(pid, timeouts, signal)) ? "taken" : "ended";
@@ -162,7 +162,7 @@ async function reloadSlurmctld(pid: number, timeouts: Timeouts, signal: AbortSig
   const { failed, stderr } = await scontrol(["reconfigure"], timeouts, signal, RECONFIGURE_MS);
   const seen = await waitFor(
     async () => {
-      const now = await slurmctldStatus(signal);
+      const now = await slurmctldStatus(timeouts, signal);
       const isUp = now?.pid !== pid || !(await scontrol(["ping"], timeouts, signal)).failed;
       return isUp && { now };
     },

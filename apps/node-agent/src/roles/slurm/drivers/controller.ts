@@ -49,10 +49,18 @@ import {
 import type { RegisteredNodes } from "./registered.ts";
 import { REST_UNIT, restAddress } from "./rest.ts";
 
-export async function observeController(signal: AbortSignal): Promise<Omit<ControllerObserved, "state">> {
+export async function observeController(
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<Omit<ControllerObserved, "state">> {
   const units = await systemUnits.states([CONTROLLER_UNIT, REST_UNIT, DATABASE_UNIT], signal);
   const { [CONTROLLER_UNIT]: unit, [REST_UNIT]: rest, [DATABASE_UNIT]: database } = units;
-  const status = unit === "inactive" ? undefined : await fencer.status(signal).catch(() => undefined);
+  const status =
+    unit === "inactive"
+      ? undefined
+      : await fencer(timeouts)
+          .status(signal)
+          .catch(() => undefined);
   return {
     unit,
     fencer: status,
@@ -64,9 +72,14 @@ export async function observeController(signal: AbortSignal): Promise<Omit<Contr
   };
 }
 
-export async function observeFencing(signal: AbortSignal): Promise<Omit<FencingObserved, "state">> {
+export async function observeFencing(
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<Omit<FencingObserved, "state">> {
   return {
-    fencer: await fencer.status(signal).catch(() => undefined),
+    fencer: await fencer(timeouts)
+      .status(signal)
+      .catch(() => undefined),
     configHash: await readHash(SLURM_PATHS.controller),
   };
 }
@@ -91,7 +104,7 @@ export async function useTokenKey(key: Uint8Array, timeouts: Timeouts, signal: A
 /** Makes a running slurmctld reload its secrets without a restart. Throws with its message if that fails. */
 export async function reloadSecrets(what: string, timeouts: Timeouts, signal: AbortSignal): Promise<void> {
   await reloadDatabaseKeys(timeouts, signal);
-  if (((await slurmctldStatus(signal))?.pid ?? 0) === 0) return;
+  if (((await slurmctldStatus(timeouts, signal))?.pid ?? 0) === 0) return;
   const { failed, stderr } = await scontrol(["reconfigure"], timeouts, signal, RECONFIGURE_MS);
   if (failed) throw new Error(`slurmctld did not load ${what}: ${stderr}`);
 }

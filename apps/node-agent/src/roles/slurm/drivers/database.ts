@@ -12,14 +12,19 @@ import {
 import { utf8, type Timeouts } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import type { ConfigFiles } from "../configuration.ts";
-import { databaseDigest, type DatabaseObserved, type DatabaseSetting } from "../database.ts";
+import {
+  databaseDigest,
+  managedEnvironment,
+  type DatabaseObserved,
+  type DatabaseSetting,
+} from "../database.ts";
 import { daemonEnvironment, signerEnvironment } from "../files.ts";
 import { readSecret, readTexts, SLURM_PATHS, writeSecret, writeTexts } from "./files.ts";
 import { attempt, UNIT_TIMEOUT_MS } from "./programs.ts";
 
 export const DATABASE_UNIT = "cluster-os-slurmdbd.service";
 const MARIADB_UNIT = "cluster-os-slurm-database.service";
-/** The environment of libexec/slurm-accounting. MariaDB's unit starts only if it exists. */
+/** The environment of libexec/slurm-accounting and slurm-database. MariaDB's unit starts only if it exists. */
 const MANAGED_ENVIRONMENT = "/var/lib/slurm/database/managed.env";
 export const READY_FILE = "/run/slurmdbd/ready";
 
@@ -33,6 +38,7 @@ export async function observeDatabase(): Promise<Omit<DatabaseObserved, "unit">>
 
 export async function startDatabase(
   { conf, signer, managedCluster }: DatabaseSetting,
+  timeouts: Timeouts,
   signal: AbortSignal,
 ): Promise<void> {
   await writeFileIfChanged(SLURM_PATHS.databaseEnvironment, daemonEnvironment(signer), { mode: 0o644 });
@@ -41,7 +47,7 @@ export async function startDatabase(
     await rm(MANAGED_ENVIRONMENT, { force: true });
     await systemUnits.command("stop", MARIADB_UNIT, { signal, wait: false });
   } else {
-    const text = `MANAGED_CLUSTER=${managedCluster}\nMANAGED_CLUSTER_ID=${managedClusterId(managedCluster)}\n`;
+    const text = managedEnvironment(managedCluster, timeouts);
     await writeFileIfChanged(MANAGED_ENVIRONMENT, text, { mode: 0o644 });
   }
   // slurmdbd.conf(5) requires this mode.

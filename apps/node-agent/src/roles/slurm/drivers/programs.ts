@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { FencerClient, type FencerStatus } from "@cluster-os/fencer";
+import { FENCER_TIMEOUT_MS, FencerClient, type FencerStatus } from "@cluster-os/fencer";
 import { systemUnits, tryProgram, type ProgramOptions } from "@cluster-os/host";
 import { describeError, type Timeouts } from "@cluster-os/std";
 import { SLURM_PATHS } from "./files.ts";
@@ -13,12 +13,18 @@ export const TIMEOUT_MS = 5000;
 /** How long to wait for a unit to start. */
 export const UNIT_TIMEOUT_MS = 30_000;
 
-export const fencer = new FencerClient(FENCER_SOCKET);
+/** Deadlines are absolute, so a late request or response cannot extend one. */
+export function fencer(timeouts: Timeouts): FencerClient {
+  return new FencerClient(FENCER_SOCKET, timeouts.ms(FENCER_TIMEOUT_MS));
+}
 
 /** slurmctld's status; undefined if its unit is down. Throws if the fencer does not respond, because slurmctld may then still run. */
-export async function slurmctldStatus(signal: AbortSignal): Promise<FencerStatus | undefined> {
+export async function slurmctldStatus(
+  timeouts: Timeouts,
+  signal: AbortSignal,
+): Promise<FencerStatus | undefined> {
   const unit = await systemUnits.state(CONTROLLER_UNIT, signal);
-  return unit === "inactive" || unit === "failed" ? undefined : fencer.status(signal);
+  return unit === "inactive" || unit === "failed" ? undefined : fencer(timeouts).status(signal);
 }
 
 export interface Attempt {

@@ -41,8 +41,8 @@ export function slurmDriver(logger: Logger, timeouts: Timeouts): SlurmDriver {
     observe: (signal) => observe(timeouts, signal),
     invalidate: invalidateRedirect,
     act: (action, signal) => act(action, timeouts, signal),
-    observeController,
-    observeFencing,
+    observeController: (signal) => observeController(timeouts, signal),
+    observeFencing: (signal) => observeFencing(timeouts, signal),
     pauseMessages,
     publishGpus,
     staysUp: (signal) => staysUp(timeouts, signal),
@@ -73,7 +73,7 @@ export function slurmDriver(logger: Logger, timeouts: Timeouts): SlurmDriver {
           await useTokenKey(action.key, timeouts, signal);
           return undefined;
         case "start-database":
-          await startDatabase(action.setting, signal);
+          await startDatabase(action.setting, timeouts, signal);
           return undefined;
         case "stop-database":
           await systemUnits.command("stop", DATABASE_UNIT, { signal, wait: false });
@@ -88,7 +88,7 @@ export function slurmDriver(logger: Logger, timeouts: Timeouts): SlurmDriver {
           return action satisfies never;
       }
     },
-    extend: (epoch, deadlineMs, signal) => fencer.extend(epoch, deadlineMs, signal),
+    extend: (epoch, deadlineMs, signal) => fencer(timeouts).extend(epoch, deadlineMs, signal),
     bootTimeMs,
     view: (node, signal) => viewOf(node, timeouts, signal),
     manage: (desired, signal) => manage(desired, registered, logger, timeouts, signal),
