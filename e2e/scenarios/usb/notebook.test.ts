@@ -1,6 +1,6 @@
 import { Pc, Site, Stick } from "@cluster-os/lab-pc";
 import { expect } from "chai";
-import { expectInstalledSystem, install } from "../../support/pc/install.ts";
+import { expectInstalledSystem, install, INSTALLED } from "../../support/pc/install.ts";
 import { usePcs } from "../../support/pc/suite.ts";
 import { notebook } from "./notebook.part.ts";
 
@@ -16,6 +16,11 @@ describe("a blank PC, from the stick to a notebook", function () {
   });
 
   it("restarts with the stick still in, and boots its installation", async () => {
+    // A kept PC that was switched off repeats its first boot.
+    if (!(await pc.isOn())) {
+      await pc.restoreSnapshot(INSTALLED);
+      await pc.powerOn({ stick: stick.image, first: "stick" });
+    }
     await pc.untilSsh();
     expect(await pc.serial()).to.include("Boot the installed Cluster-OS");
     expect((await pc.serial()).match(/Installation complete/g)).to.have.length(1);
@@ -23,5 +28,11 @@ describe("a blank PC, from the stick to a notebook", function () {
     expect(await pc.run("sh", "-c", "test -d /sys/firmware/efi || echo BIOS")).to.equal("BIOS");
   });
 
-  notebook(site, pc);
+  notebook(site, pc, {
+    homeType: /^ceph$/,
+    onSetupCode: async (code) => {
+      await pc.screenshot("setup-code");
+      expect(await pc.serial(), "the serial port").not.to.include(code);
+    },
+  });
 });

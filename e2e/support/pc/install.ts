@@ -1,6 +1,9 @@
 import type { Pc, Stick } from "@cluster-os/lab-pc";
 import { expect } from "chai";
 
+/** The snapshot of a disk between its installation and its first boot. */
+export const INSTALLED = "installed";
+
 /**
  * Installs a blank PC from the stick. Returns when the installer has closed the disk and the stick and is about to restart the PC.
  * No other PC may have the stick plugged in.
@@ -14,6 +17,7 @@ export async function install(pc: Pc, stick: Stick, first: "disk" | "stick"): Pr
   await pc.screenshot("installing");
   await pc.untilSerial("Installation complete", 60);
   await pc.untilSerial("Restarting in ", 5);
+  await pc.saveSnapshot(INSTALLED);
   await pc.screenshot("installed");
   expect((await pc.serial()).includes("Created a join key"), "created a join key").to.equal(!hadKey);
   expect((await stick.settings()).joinKey).to.be.a("string");

@@ -1,3 +1,5 @@
+import { basename } from "node:path";
+import type { Host } from "./host.ts";
 import type { Pc } from "./pc.ts";
 
 /** CPU seconds since boot. */
@@ -24,4 +26,53 @@ export function readCpuUse(processes: string, stat: string): CpuUse {
     own: [...processes.matchAll(OWN_PROGRAM)].reduce((sum, [, seconds]) => sum + Number(seconds), 0),
     total: (user + nice + system + interrupts + softInterrupts) / TICKS_PER_SECOND,
   };
+}
+
+/** The CPU seconds since boot of one systemd service, or of one program outside the services, such as a pod's. */
+export interface ProfileRow {
+  readonly name: string;
+  /** The time of its running processes. */
+  readonly running: number;
+  /** The time of their children that have exited. Services that have exited count for init. */
+  readonly exited: number;
+}
+
+export async function cpuProfileOf(host: Host): Promise<readonly ProfileRow[]> {
+  const processes = await host.run("ps", "-e", "-ww", "--no-headers", "-o", "pid,unit:128,args");
+  // cat fails if a process exits meanwhile.
+  return readCpuProfile(processes, await host.run("sh", "-c", "cat /proc/[0-9]*/stat || true"));
+}
+
+/** `processes` has a line with the PID, unit and command of each process, and `stats` its /proc/PID/stat. The largest row is first. */
+export function readCpuProfile(processes: string, stats: string): readonly ProfileRow[] {
+  const names = new Map(
+    processes.split("\n").map((line) => {
+      const [pid = "", unit = "", ...command] = line.trim().split(/\s+/);
+      return [pid, unit.endsWith(".service") ? basename(unit, ".service") : programOf(command)] as const;
+    }),
+  );
+  const rows = new Map<string, ProfileRow>();
+  for (const [, pid = "", command = "", fields = ""] of stats.matchAll(/^(\d+) \((.*)\) (.*)$/gm)) {
+    // utime, stime, cutime and cstime in proc_pid_stat(5).
+    const [user = 0, system = 0, childUser = 0, childSystem = 0] = fields
+      .split(" ")
+      .slice(11, 15)
+      .map(Number);
+    const name = names.get(pid) ?? command;
+    const { running = 0, exited = 0 } = rows.get(name) ?? {};
+    rows.set(name, {
+      name,
+      running: running + (user + system) / TICKS_PER_SECOND,
+      exited: exited + (childUser + childSystem) / TICKS_PER_SECOND,
+    });
+  }
+  return [...rows.values()].toSorted((a, b) => b.running + b.exited - a.running - a.exited);
+}
+
+function programOf([program = "", ...args]: readonly string[]): string {
+  if (program.startsWith("[")) return "kernel threads and zombies";
+  const script = /^(node|python)/.test(basename(program))
+    ? args.find((arg) => !arg.startsWith("-"))
+    : undefined;
+  return basename(script ?? program, ".js");
 }
