@@ -49,8 +49,8 @@ export async function createOperator(options: OperatorContext, more: OperatorOpt
   addReleaseController(context, { installation, helm: new Helm(installation, kubeconfig), hub, pods });
   addStatusController(context, { hub, pods, frontDoor: addTlsController(context) });
   addTrialController(context, hub);
-  await startAccountsService(context);
-  return context.manager;
+  const accounts = await startAccountsService(context);
+  return context.manager.addCleanup(() => accounts.close());
 }
 
 /** The shared parts without any controller. */

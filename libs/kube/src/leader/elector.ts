@@ -34,10 +34,10 @@ export interface LeaderElectorOptions {
    */
   readonly isMisplaced?: () => boolean;
   /**
-   * Called when the Lease was not renewed in time or has another holder. Another replica may now lead, so the callback must
-   * exit the process. Only that guarantees that all of the leader's work has stopped.
+   * Called when the Lease was not renewed in time or has another holder. Another replica may lead after `remainingMs`,
+   * which can be 0. By then the callback must have stopped all of the leader's work, or exited the process.
    */
-  readonly onLost: (error: Error) => void;
+  readonly onLost: (error: Error, remainingMs: number) => void;
   /** The API has responded, or has delivered a renewal. While it is reachable, that happens about once per renewal. */
   readonly onAnswer?: () => void;
 }
@@ -66,6 +66,7 @@ export class LeaderElector {
   #renewedAt: Instant | undefined;
   #watchdog: NodeJS.Timeout | undefined;
   #isStopped = false;
+  #hasLost = false;
 
   constructor(options: LeaderElectorOptions) {
     this.#options = options;
@@ -102,13 +103,18 @@ export class LeaderElector {
     return !this.#isStopped && this.#renewedAt !== undefined && this.#ageMs() < this.#times.renewDeadlineMs;
   }
 
+  /** Whether this candidate has lost the Lease, as opposed to giving it up. */
+  get hasLost(): boolean {
+    return this.#hasLost;
+  }
+
   /** Whether this candidate has seen another one hold the Lease, and waits for it. */
   get isStandby(): boolean {
     const holder = this.#seen?.lease.spec?.holderIdentity ?? "";
     return holder !== "" && holder !== this.#options.identity;
   }
 
-  /** False only between a missed renewal deadline and the exit of the process. */
+  /** False once this candidate has stopped leading. */
   get isHealthy(): boolean {
     return this.#renewedAt === undefined || this.isLeader;
   }
@@ -233,7 +239,10 @@ export class LeaderElector {
     this.#observe(await client.find(RESOURCES.lease, { namespace, name }, call));
     const holder = this.#seen?.lease.spec?.holderIdentity;
     if (this.#renewedAt !== undefined && holder !== identity)
-      this.#lose(new Error(`the lease ${name} is now held by ${holder || "no candidate"}`, { cause: error }));
+      this.#lose(
+        new Error(`the lease ${name} is now held by ${holder || "no candidate"}`, { cause: error }),
+        0,
+      );
   }
 
   #observe(lease: Lease | undefined, seenAt = this.#options.clock.now()): void {
@@ -259,16 +268,21 @@ export class LeaderElector {
 
   #expire(): void {
     const seconds = this.#times.renewDeadlineMs / 1000;
-    this.#lose(new Error(`the lease ${this.#options.name} could not be renewed for ${seconds} s`));
+    const remainingMs = Math.max(0, this.#times.leaseMs - this.#ageMs());
+    this.#lose(
+      new Error(`the lease ${this.#options.name} could not be renewed for ${seconds} s`),
+      remainingMs,
+    );
   }
 
-  #lose(error: Error): void {
+  #lose(error: Error, remainingMs: number): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
     clearTimeout(this.#watchdog);
+    this.#hasLost = true;
     this.#stop.abort(error);
     this.#logger.error("lost leadership", { error: describeError(error) });
-    this.#options.onLost(error);
+    this.#options.onLost(error, remainingMs);
   }
 
   async #release(): Promise<void> {

@@ -23,8 +23,7 @@ export interface OperatorContext {
   readonly listen: { readonly port: number; readonly host?: string };
   /** @deprecated Use `client.timeouts`. */
   readonly patience?: number;
-  /** Called when leadership is lost. It must exit the process. */
-  readonly onLost: (error: Error) => void;
+  readonly onLost: LeaderElectorOptions["onLost"];
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
@@ -128,6 +127,7 @@ export function createControllerContext(options: ControllerContextOptions): Cont
           onStart?.();
           controller.start();
         },
+        abort: () => controller.abort(),
         stop: async (graceMs) => {
           await controller.stop(graceMs);
           await events.flush();

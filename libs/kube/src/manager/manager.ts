@@ -11,6 +11,8 @@ export interface ManagedController {
   readonly isHealthy: boolean;
   start(): void;
   stop(graceMs: number): Promise<void>;
+  /** Aborts the running work and resolves only when it has ended. Default: `stop(0)`. */
+  abort?(): Promise<void>;
 }
 
 type AnyInformer = Pick<Informer<KubeObject>, "hasSynced" | "synced" | "start" | "stop"> & {
@@ -42,6 +44,7 @@ export class Manager {
   readonly #informers: AnyInformer[] = [];
   readonly #controllers: ManagedController[] = [];
   readonly #running: ManagedController[] = [];
+  readonly #cleanups: (() => Promise<void>)[] = [];
   #server: Server | undefined;
 
   constructor(options: ManagerOptions) {
@@ -64,6 +67,12 @@ export class Manager {
     return this;
   }
 
+  /** Registers the last step of a shutdown, such as closing a server whose port the next manager of this process needs. */
+  addCleanup(cleanup: () => Promise<void>): this {
+    this.#cleanups.push(cleanup);
+    return this;
+  }
+
   /** Runs until `signal` is aborted or a successor is ready to lead, then shuts down gracefully. Rejects if startup fails. */
   async run(signal: AbortSignal): Promise<void> {
     const { logger, elector, graceMs = 30_000 } = this.#options;
@@ -78,10 +87,11 @@ export class Manager {
       await stopRequested;
     } finally {
       logger.info("stopping");
+      if (elector?.hasLost === true) await this.#abortControllers();
       await Promise.all(this.#informers.map((informer) => informer.stop()));
       await Promise.all(this.#running.map((controller) => controller.stop(graceMs)));
       await elector?.stop();
-      await this.#close();
+      await Promise.all([this.#close(), ...this.#cleanups.map((cleanup) => cleanup())]);
       logger.info("stopped");
     }
   }
@@ -121,6 +131,11 @@ export class Manager {
       controller.start();
     }
     logger.info("controllers started", { names: this.#running.map(({ name }) => name) });
+  }
+
+  /** Without the Lease, the controllers get no time to finish their work. */
+  async #abortControllers(): Promise<void> {
+    await Promise.all(this.#running.splice(0).map((one) => one.abort?.() ?? one.stop(0)));
   }
 
   async #elect(): Promise<void> {

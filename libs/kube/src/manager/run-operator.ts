@@ -38,8 +38,12 @@ export async function runOperator({ name, create, connect = connectTo }: Operato
   onShutdown(() => stopping.abort());
   try {
     const connection = await connect(kubeconfig);
-    // A replica that has handed its Lease to a successor starts again as a candidate.
+    // The same in every term, so that a replica can renew a Lease that it lost and that nobody else has taken.
+    const identity = `${candidate}_${toHex(systemRng.bytes(4))}`;
+    // A replica that has lost its Lease, or handed it to a successor, starts again as a candidate.
     while (!stopping.signal.aborted) {
+      const lost = new AbortController();
+      let exitTimer: NodeJS.Timeout | undefined;
       const metrics = new KubeMetrics();
       using client = new KubeClient(connection, {
         userAgent: `cluster-os-${name}`,
@@ -49,16 +53,22 @@ export async function runOperator({ name, create, connect = connectTo }: Operato
       const operator = await create({
         client,
         metrics,
-        identity: `${candidate}_${toHex(systemRng.bytes(4))}`,
+        identity,
         ...(node !== undefined && { node }),
         listen: { port },
         patience: timeouts.scale,
-        onLost: () => process.exit(1),
+        onLost: (error, remainingMs) => {
+          // Work that is still running when another replica may lead ends with the process.
+          if (remainingMs === 0) process.exit(1);
+          exitTimer = setTimeout(() => process.exit(1), remainingMs);
+          lost.abort(error);
+        },
         clock: systemClock,
         rng: systemRng,
         logger,
       });
-      await operator.run(stopping.signal);
+      await operator.run(AbortSignal.any([stopping.signal, lost.signal]));
+      clearTimeout(exitTimer);
     }
   } catch (error) {
     logger.error("the operator is exiting", { error: describeError(error) });

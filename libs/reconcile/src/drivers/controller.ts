@@ -105,6 +105,13 @@ export class Controller implements AsyncDisposable {
     this.#stopped();
   }
 
+  /** Starts no further reconcile and aborts the running ones. Resolves only when all of them have returned. */
+  async abort(): Promise<void> {
+    this.#stopped();
+    for (const { abort } of this.#running.values()) abort.abort(new Error(`${this.name} stops`));
+    if (!this.#isIdle) await new Promise<void>((resolve) => (this.#onIdle = resolve));
+  }
+
   /** Stops immediately and aborts the running reconciles. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop(0);
