@@ -2,7 +2,9 @@ package policy
 
 import (
 	"context"
+	"os"
 	"os/exec"
+	"strconv"
 	"sync"
 	"time"
 
@@ -16,7 +18,14 @@ import (
 )
 
 // repairPeriod is how soon rules return after another program deleted them. Changes in the API apply at once.
-const repairPeriod = time.Minute
+// Each repair starts about 30 processes, so the period follows the timeout scale.
+func repairPeriod() time.Duration {
+	scale, err := strconv.Atoi(os.Getenv("CLUSTER_OS_PATIENCE"))
+	if err != nil || scale < 1 {
+		return time.Minute
+	}
+	return time.Duration(scale) * time.Minute
+}
 
 // enforce starts the controller. stop returns when the controller no longer writes rules.
 func enforce(ctx context.Context, client kubernetes.Interface) (stop func(), err error) {
@@ -75,7 +84,7 @@ func newController(ctx context.Context, client kubernetes.Interface, factory inf
 	config := options.NewKubeRouterConfig()
 	config.EnableIPv4 = true
 	config.ClusterIPCIDRs = services.Spec.CIDRs
-	config.IPTablesSyncPeriod = repairPeriod
+	config.IPTablesSyncPeriod = repairPeriod()
 	iptables, ipsets, err := netpol.NewIPTablesHandlers(config)
 	if err != nil {
 		return nil, err

@@ -1027,6 +1027,7 @@ spec:
             # The node's own balancer, as for the operators.
             - { name: KUBERNETES_SERVICE_HOST, value: 127.0.0.1 }
             - { name: KUBERNETES_SERVICE_PORT, value: "7443" }
+            - { name: CLUSTER_OS_PATIENCE, value: "1" }
           # No requests: at this priority they could evict a user's pod from a full node.
           resources:
             requests: { memory: "0" }
