@@ -86,7 +86,7 @@ export class ClusterDns {
     if (!present || before === undefined) return;
     const reported = servers().flatMap((name) => reports[name]?.split(" ") ?? []);
     const dns = { nodes: nodes(), nameservers: upstreamNameservers(reported, addressPlan) };
-    const Corefile = withNodeDns(before, dns);
+    const Corefile = withNodeDns(before, dns, this.#options.timeouts);
     if (Corefile === before) return;
     const next = { ...present, data: { ...present.data, Corefile } };
     await kube.replace(RESOURCES.configMap, next);

@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import type { HostFacts } from "../host-facts.ts";
 import { PAUSE_IMAGE } from "../settings.ts";
 
@@ -6,8 +7,19 @@ const FLUSH_PULLS = `  # Without this, a power cut after a pull can leave empty 
   image_pull_with_sync_fs = true
 `;
 
+/** containerd's default timeouts for calls to a shim, in seconds. A container whose shim misses one can get an unknown state. */
+const SHIM_TIMEOUTS_S = { "shim.cleanup": 5, "shim.load": 5, "shim.shutdown": 3, "task.state": 2 };
+
+function renderTimeouts(timeouts: Timeouts): string {
+  if (timeouts.scale === 1) return "";
+  const lines = Object.entries(SHIM_TIMEOUTS_S).map(
+    ([name, seconds]) => `  "io.containerd.timeout.${name}" = "${timeouts.seconds(seconds)}s"\n`,
+  );
+  return `\n[timeouts]\n${lines.join("")}`;
+}
+
 /** Renders containerd's configuration for this host, in the format of containerd 1.7 (version 2). */
-export function renderContainerdConfig(facts: HostFacts): string {
+export function renderContainerdConfig(facts: HostFacts, timeouts = Timeouts.DEFAULT): string {
   return `# Rendered by cluster-os-bootstrap for this machine. Changes are overwritten.
 version = 2
 
@@ -33,5 +45,5 @@ ${facts.isContainer ? "" : FLUSH_PULLS}  [plugins."io.containerd.grpc.v1.cri".co
 # Users could otherwise open an image's device files from a shell on the node.
 [plugins."io.containerd.snapshotter.v1.overlayfs"]
   mount_options = ["nodev"]
-`;
+${renderTimeouts(timeouts)}`;
 }

@@ -39,6 +39,8 @@ export function controllerManagerArgs(timeouts: Timeouts): Readonly<Record<strin
     // A node's pod network follows from its index; bootstrap writes it to the Node.
     "allocate-node-cidrs": "false",
     "node-monitor-grace-period": duration(timeouts.seconds(20)),
+    ...(timeouts.scale > 1 && { "node-startup-grace-period": duration(timeouts.seconds(60)) }),
+    ...(isVerySlow(timeouts) && { "node-monitor-period": duration(timeouts.seconds(5)) }),
     // It sends three requests per controller at startup. At the default 20 per second that takes five seconds, during which no
     // node gets a certificate.
     "kube-api-qps": "200",

@@ -1,6 +1,8 @@
+import { Timeouts } from "@cluster-os/std";
 import type { NetworkPlan } from "../distribution.ts";
 import { upstreamNameservers } from "../plan/nameservers.ts";
 import { CLUSTER_DOMAIN, COREDNS_IMAGE } from "../settings.ts";
+import { isVerySlow } from "./controllers.ts";
 import { withNodeDns } from "./corefile.ts";
 import { dnsAddress } from "./networks.ts";
 
@@ -11,11 +13,15 @@ const META = { namespace: "kube-system", name: "coredns", labels: LABELS };
  * Renders the cluster DNS as Kubernetes objects, in the order to apply them. External names are forwarded to `nameservers`. If
  * there are none, such queries fail at once instead of timing out.
  */
-export function renderClusterDns(plan: NetworkPlan, nameservers: readonly string[]): readonly object[] {
-  const Corefile = withNodeDns(corefile(), {
-    nodes: [],
-    nameservers: upstreamNameservers(nameservers, plan),
-  });
+export function renderClusterDns(
+  plan: NetworkPlan,
+  nameservers: readonly string[],
+  timeouts = Timeouts.DEFAULT,
+): readonly object[] {
+  // The health plugin sends itself an HTTP request every second.
+  const hasHealthPlugin = !isVerySlow(timeouts);
+  const dns = { nodes: [], nameservers: upstreamNameservers(nameservers, plan) };
+  const Corefile = withNodeDns(corefile(hasHealthPlugin), dns, timeouts);
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata: META },
     {
@@ -36,17 +42,15 @@ export function renderClusterDns(plan: NetworkPlan, nameservers: readonly string
     },
     { apiVersion: "v1", kind: "ConfigMap", metadata: META, data: { Corefile } },
     service(dnsAddress(plan)),
-    daemonSet(),
+    daemonSet(hasHealthPlugin),
   ];
 }
 
-function corefile(): string {
+function corefile(hasHealthPlugin: boolean): string {
   return [
     ".:53 {",
     "    errors",
-    "    health {",
-    "        lameduck 5s",
-    "    }",
+    ...(hasHealthPlugin ? ["    health {", "        lameduck 5s", "    }"] : []),
     "    ready",
     `    kubernetes ${CLUSTER_DOMAIN} in-addr.arpa ip6.arpa {`,
     "        pods insecure",
@@ -84,7 +88,7 @@ function service(clusterIP: string): object {
  * Runs one pod on each server, so that the pods follow the set of servers automatically. With a Deployment, both replicas would
  * be scheduled on the first node and stay there, and DNS would fail with that node.
  */
-function daemonSet(): object {
+function daemonSet(hasHealthPlugin: boolean): object {
   return {
     apiVersion: "apps/v1",
     kind: "DaemonSet",
@@ -114,7 +118,7 @@ function daemonSet(): object {
             { key: "CriticalAddonsOnly", operator: "Exists" },
             { key: "node-role.kubernetes.io/control-plane", effect: "NoSchedule" },
           ],
-          containers: [container()],
+          containers: [container(hasHealthPlugin)],
           volumes: [
             {
               name: "config",
@@ -127,7 +131,7 @@ function daemonSet(): object {
   };
 }
 
-function container(): object {
+function container(hasHealthPlugin: boolean): object {
   return {
     name: "coredns",
     image: COREDNS_IMAGE,
@@ -146,7 +150,7 @@ function container(): object {
       capabilities: { add: ["NET_BIND_SERVICE"], drop: ["ALL"] },
     },
     livenessProbe: {
-      httpGet: { path: "/health", port: 8080 },
+      httpGet: hasHealthPlugin ? { path: "/health", port: 8080 } : { path: "/ready", port: 8181 },
       periodSeconds: 30,
       timeoutSeconds: 5,
       failureThreshold: 3,

@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import type { ServerAddress } from "../distribution.ts";
 import { CLUSTER_DOMAIN } from "../settings.ts";
 
@@ -23,7 +24,7 @@ const REPLACED = /^ {4}(reload|forward \.( [\d.:a-f]+)+)$/i;
  * outside the section stays, and a directive that an administrator wrote there replaces ours. A Corefile without a root
  * server block is returned unchanged.
  */
-export function withNodeDns(corefile: string, dns: NodeDns): string {
+export function withNodeDns(corefile: string, dns: NodeDns, timeouts = Timeouts.DEFAULT): string {
   const lines = corefile.split("\n");
   const start = lines.findIndex((line) => /^\.(:53)?\s*\{\s*$/.test(line));
   const end = lines.findIndex((line, index) => index > start && /^\}\s*$/.test(line));
@@ -35,7 +36,7 @@ export function withNodeDns(corefile: string, dns: NodeDns): string {
     ...others,
     BEGIN,
     // By default CoreDNS checks for changes every 15 to 45 s.
-    ...(has(/^reload\b/) ? [] : ["    reload 4s"]),
+    ...(has(/^reload\b/) ? [] : [`    reload ${timeouts.seconds(4)}s`]),
     ...(has(/^hosts\b/) ? [] : hosts(dns.nodes)),
     ...(has(/^forward\s+\.\s/) ? [] : forward(dns.nameservers)),
     END,

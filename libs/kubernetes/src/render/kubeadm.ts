@@ -12,7 +12,13 @@ import {
   PATHS,
   etcdOptions,
 } from "../settings.ts";
-import { apiServerArgs, controllerManagerArgs, duration, leaderElectionArgs } from "./controllers.ts";
+import {
+  apiServerArgs,
+  controllerManagerArgs,
+  duration,
+  isVerySlow,
+  leaderElectionArgs,
+} from "./controllers.ts";
 import { yamlDocuments } from "./document.ts";
 import { featureGates } from "./feature-gates.ts";
 import { GRACEFUL_SHUTDOWN, kubeletSettings } from "./kubelet.ts";
@@ -53,7 +59,7 @@ export function renderInitConfiguration(
     },
     { ...clusterConfiguration(version, placement.addressPlan, timeouts), ...validity(certificateLifeMs) },
     kubeletConfiguration(placement.addressPlan, timeouts),
-    kubeProxyConfiguration(placement.addressPlan),
+    kubeProxyConfiguration(placement.addressPlan, timeouts),
   );
 }
 
@@ -249,11 +255,13 @@ function kubeletConfiguration(plan: NetworkPlan, timeouts: Timeouts): object {
   };
 }
 
-function kubeProxyConfiguration(plan: NetworkPlan): object {
+function kubeProxyConfiguration(plan: NetworkPlan, timeouts: Timeouts): object {
   return {
     apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
     kind: "KubeProxyConfiguration",
     mode: "iptables",
+    // Each check for flushed rules starts iptables. A failed update is also retried after this time, so it is not fully scaled.
+    ...(isVerySlow(timeouts) && { iptables: { syncPeriod: duration(120) } }),
     clusterCIDR: plan.pods,
     healthzBindAddress: "127.0.0.1:10256",
     metricsBindAddress: "127.0.0.1:10249",

@@ -1,5 +1,5 @@
 import type { Timeouts } from "@cluster-os/std";
-import { duration } from "./controllers.ts";
+import { duration, isVerySlow } from "./controllers.ts";
 
 /**
  * At a shutdown, ordinary pods get 20 s to stop and then critical ones 10 s. The sum must not exceed logind's
@@ -25,8 +25,15 @@ export function kubeletSettings(timeouts: Timeouts): Readonly<Record<string, unk
     // A dead node is detected within 20 s, after four missed heartbeats.
     nodeStatusUpdateFrequency: duration(timeouts.seconds(4)),
     nodeLeaseDurationSeconds: timeouts.seconds(20),
-    // A container that starts more slowly than this is deleted and started again, which adds to the load. The default is 2 minutes.
-    ...(timeouts.scale > 1 && { runtimeRequestTimeout: duration(timeouts.seconds(120)) }),
+    // The Lease is the heartbeat. Without this, the kubelet also writes an unchanged status at the frequency above.
+    ...(isVerySlow(timeouts) && { nodeStatusReportFrequency: duration(300) }),
+    ...(timeouts.scale > 1 && {
+      // A container that starts more slowly than this is deleted and started again, which adds to the load.
+      runtimeRequestTimeout: duration(timeouts.seconds(120)),
+      // Each check queries the runtime once for every container.
+      containerLogMonitorInterval: duration(timeouts.seconds(10)),
+      volumeStatsAggPeriod: duration(timeouts.seconds(60)),
+    }),
     // Absolute sizes, because a tenth of a large disk is not a shortage. Named images are pinned and never deleted.
     evictionHard: {
       "memory.available": "100Mi",

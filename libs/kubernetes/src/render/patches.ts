@@ -84,12 +84,24 @@ function renderStaticPods(timeouts: Timeouts, requestsMemory: boolean): Readonly
       const container = {
         name,
         resources: { requests: { cpu: CPU[name], ...(requestsMemory && { memory: MEMORY[name] }) } },
-        ...(name === "kube-apiserver" && !isVerySlow(timeouts) && { env: [API_SERVER_GC] }),
+        ...environment(name, timeouts),
         ...probes(name, timeouts),
       };
       return [`${name}1+strategic.json`, json({ spec: { containers: [container] } })];
     }),
   );
+}
+
+/** A Go client that misses an HTTP/2 ping closes its connection, and must then repeat the handshake and all of its watches. */
+function environment(component: Component, timeouts: Timeouts): object {
+  if (!isVerySlow(timeouts)) return component === "kube-apiserver" ? { env: [API_SERVER_GC] } : {};
+  if (component === "etcd") return {};
+  return {
+    env: [
+      { name: "HTTP2_READ_IDLE_TIMEOUT_SECONDS", value: String(timeouts.seconds(30)) },
+      { name: "HTTP2_PING_TIMEOUT_SECONDS", value: String(timeouts.seconds(15)) },
+    ],
+  };
 }
 
 /** kubeadm's defaults: the kubelet restarts a pod after eight failed liveness probes. */

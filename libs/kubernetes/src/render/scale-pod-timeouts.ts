@@ -1,4 +1,5 @@
 import { Timeouts } from "@cluster-os/std";
+import { isVerySlow } from "./controllers.ts";
 
 /** The environment variable that passes the timeout scale to a pod, both in charts and in the objects that bootstrap installs. */
 export const TIMEOUT_SCALE_VARIABLE = "CLUSTER_OS_PATIENCE";
@@ -8,8 +9,15 @@ interface Probe {
   readonly timeoutSeconds?: number;
 }
 
+interface Variable {
+  readonly name: string;
+  readonly value?: string;
+}
+
 interface Container {
-  readonly env?: readonly { readonly name: string; readonly value?: string }[];
+  readonly name?: string;
+  readonly env?: readonly Variable[];
+  readonly resources?: { readonly requests?: object };
   readonly livenessProbe?: Probe;
   readonly readinessProbe?: Probe;
   readonly startupProbe?: Probe;
@@ -30,8 +38,15 @@ const DEFAULT_PERIOD_S = 10;
 const DEFAULT_TIMEOUT_S = 1;
 
 /**
+ * An operator's CPU request on a very slow node. The usual 20m becomes a cgroup weight of 1, the same as no request. This
+ * becomes 3, like the controller manager's.
+ */
+const SLOW_OPERATOR_CPU = "60m";
+
+/**
  * Applies the timeout scale to the pods of Deployments and DaemonSets. It multiplies their probe timeouts, probe periods and
- * toleration times, and sets {@link TIMEOUT_SCALE_VARIABLE} in the containers that declare it.
+ * toleration times and HTTP/2 timeouts, and sets {@link TIMEOUT_SCALE_VARIABLE} in the containers that declare it. On very slow
+ * nodes it also raises the operators' CPU requests.
  */
 export function scalePodTimeouts<T extends object>(
   objects: readonly T[],
@@ -58,18 +73,25 @@ export function scalePodTimeouts<T extends object>(
 }
 
 function scaleContainer(container: Container, timeouts: Timeouts): Container {
-  const { env, livenessProbe, readinessProbe, startupProbe } = container;
+  const { name, env, resources, livenessProbe, readinessProbe, startupProbe } = container;
   return {
     ...container,
-    ...(env && {
-      env: env.map((one) =>
-        one.name === TIMEOUT_SCALE_VARIABLE ? { ...one, value: String(timeouts.scale) } : one,
-      ),
-    }),
+    ...(env && { env: env.map((one) => scaleVariable(one, timeouts)) }),
+    ...(name === "operator" &&
+      isVerySlow(timeouts) && {
+        resources: { ...resources, requests: { ...resources?.requests, cpu: SLOW_OPERATOR_CPU } },
+      }),
     ...(livenessProbe && { livenessProbe: scaleProbe(livenessProbe, timeouts) }),
     ...(readinessProbe && { readinessProbe: scaleProbe(readinessProbe, timeouts) }),
     ...(startupProbe && { startupProbe: scaleProbe(startupProbe, timeouts) }),
   };
+}
+
+function scaleVariable(variable: Variable, timeouts: Timeouts): Variable {
+  const { name, value } = variable;
+  if (name === TIMEOUT_SCALE_VARIABLE) return { name, value: String(timeouts.scale) };
+  if (value === undefined || !/^HTTP2_\w+_SECONDS$/.test(name)) return variable;
+  return { name, value: String(timeouts.seconds(Number(value))) };
 }
 
 /** Scales a probe, rounding up to the whole seconds that the API requires. */

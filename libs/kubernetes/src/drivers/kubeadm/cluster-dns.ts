@@ -14,6 +14,7 @@ export async function applyClusterDns(
   signal: AbortSignal,
 ): Promise<void> {
   const { nameservers } = await host.inspect();
-  const objects = scalePodTimeouts(renderClusterDns(plan, nameservers), timeoutsOf(host).scale);
+  const timeouts = timeoutsOf(host);
+  const objects = scalePodTimeouts(renderClusterDns(plan, nameservers, timeouts), timeouts.scale);
   for (const object of objects) await applyObject(api, object, signal);
 }

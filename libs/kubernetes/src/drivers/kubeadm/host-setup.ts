@@ -24,7 +24,7 @@ export async function prepareRuntime(context: RuntimeContext, signal: AbortSigna
   const facts = await context.host.inspect();
   const isChanged = await context.host.writeFile(
     PATHS.containerdConfig,
-    renderContainerdConfig(facts),
+    renderContainerdConfig(facts, timeoutsOf(context.host)),
     0o644,
   );
   await systemctl(context, isChanged ? "restart" : "start", UNITS.containerd, signal);
