@@ -150,7 +150,8 @@ function container(hasHealthPlugin: boolean): object {
       capabilities: { add: ["NET_BIND_SERVICE"], drop: ["ALL"] },
     },
     livenessProbe: {
-      httpGet: hasHealthPlugin ? { path: "/health", port: 8080 } : { path: "/ready", port: 8181 },
+      // /ready can fail during an API outage, which a restart does not help.
+      ...(hasHealthPlugin ? { httpGet: { path: "/health", port: 8080 } } : { tcpSocket: { port: 8181 } }),
       periodSeconds: 30,
       timeoutSeconds: 5,
       failureThreshold: 3,
