@@ -18,13 +18,14 @@ import (
 )
 
 // repairPeriod is how soon rules return after another program deleted them. Changes in the API apply at once.
-// Each repair starts about 30 processes, so the period follows the timeout scale.
+// Each repair starts about 30 processes, so the period follows the timeout scale. It is also the delay
+// before a failed change is tried again, so it is at most three minutes.
 func repairPeriod() time.Duration {
 	scale, err := strconv.Atoi(os.Getenv("CLUSTER_OS_PATIENCE"))
 	if err != nil || scale < 1 {
 		return time.Minute
 	}
-	return time.Duration(scale) * time.Minute
+	return time.Duration(min(scale, 3)) * time.Minute
 }
 
 // enforce starts the controller. stop returns when the controller no longer writes rules.
