@@ -80,6 +80,8 @@ const QUICK_MS = 15_000;
 export class ControllerRole {
   readonly #options: ControllerRoleOptions;
   #renewedAt: Instant = Number.NEGATIVE_INFINITY;
+  /** The start of the last renewal whose deadline the fencer accepted. */
+  #grantedAt: Instant = Number.NEGATIVE_INFINITY;
   #scope: RenewalScope = "nothing";
   /** The epoch in which slurmctld last had its deadline extended by the Lease. */
   #ranIn: number | undefined;
@@ -116,7 +118,7 @@ export class ControllerRole {
   get hasTimeToSpare(): boolean {
     const desired = this.#desired;
     if (!desired || desired.lease.isReleaseWanted || this.#ranIn !== desired.lease.epoch) return false;
-    const ageMs = this.#options.clock.now() - this.#renewedAt;
+    const ageMs = this.#options.clock.now() - this.#grantedAt;
     return this.#scope === "controller" && ageMs < (this.#leaseSeconds(desired) * 1000) / 2;
   }
 
@@ -215,7 +217,7 @@ export class ControllerRole {
     this.#scope = scope;
     if (scope === "lease") return;
     this.#ranIn = lease.epoch;
-    await this.#grant(lease.epoch, requestedAtMs, leaseSeconds, signal);
+    if (await this.#grant(lease.epoch, requestedAtMs, leaseSeconds, signal)) this.#grantedAt = now;
   }
 
   /** Extends the Lease and the deadline to cover a restart of node-agent. */
@@ -244,16 +246,18 @@ export class ControllerRole {
     return scaledLeaseSeconds(leaseSeconds, this.#options.timeouts);
   }
 
+  /** Returns whether the fencer accepted the new deadline. */
   async #grant(
     epoch: number,
     requestedAtMs: number,
     leaseSeconds: number,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { driver, logger } = this.#options;
     this.#lastsUntilMs = Math.max(this.#lastsUntilMs ?? 0, requestedAtMs + leaseSeconds * 1000);
     const { refused } = await driver.extend(epoch, deadlineMs(requestedAtMs, leaseSeconds), signal);
     if (refused !== undefined) logger.warn("the fencer rejected the lease extension", { epoch, refused });
+    return refused === undefined;
   }
 
   /** Extends slurmctld's deadline for as long as a majority of the replicas accepts no other leader. It needs no Kubernetes API. */
