@@ -256,6 +256,15 @@ describe("slurm: the role", () => {
     expect(await world.role.extendByMajority(signal)).to.equal(500);
   });
 
+  it("keeps the short period of fencing if the fencer rejected the deadline", async () => {
+    const world = new World(new Timeouts(10));
+    const { signal } = new AbortController();
+    world.controller = RUNS;
+    world.extend = async () => ({ refused: "another epoch" });
+    await world.role.renew(signal);
+    expect(await world.role.extendByMajority(signal)).to.equal(500);
+  });
+
   it("changes neither the Lease nor the deadline if another node holds the Lease", async () => {
     const world = new World();
     world.api = apiObjects({ lease: lease({ holder: OTHER.name }) });
