@@ -11,16 +11,30 @@ interface NodeObject {
   };
 }
 
-/** Lists the nodes whose kubelet has reported Ready since `sinceMs` (Unix time). */
-export async function readyNodes(api: ServerApi, sinceMs: number): Promise<readonly string[]> {
-  const list = await api.get<{ readonly items: readonly NodeObject[] }>("/api/v1/nodes");
-  return (list?.items ?? []).filter((node) => isReady(node, sinceMs)).map(({ metadata }) => metadata.name);
+interface NodeLease {
+  readonly metadata: { readonly name: string };
+  readonly spec: { readonly renewTime?: string };
 }
 
-function isReady({ status }: NodeObject, sinceMs: number): boolean {
+const NODE_LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
+
+/** Lists the Ready nodes whose kubelet has written its status or renewed its Lease since `sinceMs` (Unix time). */
+export async function readyNodes(api: ServerApi, sinceMs: number): Promise<readonly string[]> {
+  const nodes = await api.get<{ readonly items: readonly NodeObject[] }>("/api/v1/nodes");
+  const leases =
+    sinceMs > 0 ? await api.get<{ readonly items: readonly NodeLease[] }>(NODE_LEASES) : undefined;
+  const renewals = new Map(leases?.items.map(({ metadata, spec }) => [metadata.name, spec.renewTime]));
+  return (nodes?.items ?? [])
+    .filter((node) => isReady(node, renewals.get(node.metadata.name), sinceMs))
+    .map(({ metadata }) => metadata.name);
+}
+
+function isReady({ status }: NodeObject, renewTime: string | undefined, sinceMs: number): boolean {
   const ready = status.conditions?.find(({ type }) => type === "Ready");
-  // The timestamp has a resolution of one second.
-  return ready?.status === "True" && Date.parse(ready.lastHeartbeatTime) >= sinceMs - 1000;
+  if (ready?.status !== "True") return false;
+  // The condition's timestamp has a resolution of one second.
+  if (Date.parse(ready.lastHeartbeatTime) >= sinceMs - 1000) return true;
+  return renewTime !== undefined && Date.parse(renewTime) >= sinceMs;
 }
 
 /** Returns a Lease's holder: "HOST_UUID" for Kubernetes' controllers, or the pod name for a Cluster-OS operator. */

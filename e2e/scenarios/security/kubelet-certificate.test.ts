@@ -9,11 +9,8 @@ const DIRECTORY = "/var/lib/kubelet/pki";
 const CERTIFICATE = `${DIRECTORY}/kubelet-client-current.pem`;
 const BOOTSTRAP = "/etc/kubernetes/bootstrap-kubelet.conf";
 
-interface KubeNode {
-  readonly metadata: { readonly name: string };
-  readonly status: {
-    readonly conditions: readonly { readonly type: string; readonly lastHeartbeatTime: string }[];
-  };
+interface Lease {
+  readonly spec: { readonly renewTime?: string };
 }
 
 /** This happens to a node that is off for longer than the last third of the certificate's lifetime. */
@@ -89,9 +86,6 @@ async function has(machine: Machine, path: string): Promise<boolean> {
 
 /** Returns the time of the kubelet's last heartbeat, in Unix milliseconds. */
 async function lastHeartbeatOf(name: string): Promise<number> {
-  const { items } = await kubectlJson<{ readonly items: readonly KubeNode[] }>("get", "nodes");
-  const ready = items
-    .find(({ metadata }) => metadata.name === name)
-    ?.status.conditions.find(({ type }) => type === "Ready");
-  return ready === undefined ? 0 : Date.parse(ready.lastHeartbeatTime);
+  const { spec } = await kubectlJson<Lease>("get", "lease", name, "--namespace", "kube-node-lease");
+  return spec.renewTime === undefined ? 0 : Date.parse(spec.renewTime);
 }

@@ -10,4 +10,12 @@ describe("the kubelet's settings", () => {
   it("keep the kubelet's default for that on other nodes", () => {
     expect(kubeletSettings(Timeouts.DEFAULT)).not.to.have.property("runtimeRequestTimeout");
   });
+
+  it("writes an unchanged status every five minutes, and renews the Lease as the heartbeat", () => {
+    expect(kubeletSettings(Timeouts.DEFAULT)).to.include({
+      nodeStatusUpdateFrequency: "4s",
+      nodeStatusReportFrequency: "5m0s",
+      nodeLeaseDurationSeconds: 20,
+    });
+  });
 });

@@ -1,5 +1,5 @@
 import type { Timeouts } from "@cluster-os/std";
-import { duration, isVerySlow } from "./controllers.ts";
+import { duration } from "./controllers.ts";
 
 /**
  * At a shutdown, ordinary pods get 20 s to stop and then critical ones 10 s. The sum must not exceed logind's
@@ -26,7 +26,7 @@ export function kubeletSettings(timeouts: Timeouts): Readonly<Record<string, unk
     nodeStatusUpdateFrequency: duration(timeouts.seconds(4)),
     nodeLeaseDurationSeconds: timeouts.seconds(20),
     // The Lease is the heartbeat. Without this, the kubelet also writes an unchanged status at the frequency above.
-    ...(isVerySlow(timeouts) && { nodeStatusReportFrequency: duration(300) }),
+    nodeStatusReportFrequency: duration(300),
     ...(timeouts.scale > 1 && {
       // A container that starts more slowly than this is deleted and started again, which adds to the load.
       runtimeRequestTimeout: duration(timeouts.seconds(120)),

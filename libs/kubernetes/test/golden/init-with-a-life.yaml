@@ -108,6 +108,7 @@ kind: KubeletConfiguration
 failSwapOn: false
 nodeStatusUpdateFrequency: 4s
 nodeLeaseDurationSeconds: 20
+nodeStatusReportFrequency: 5m0s
 evictionHard:
   memory.available: 100Mi
   nodefs.available: 1Gi
