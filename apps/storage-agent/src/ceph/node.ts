@@ -18,6 +18,11 @@ export interface CephNode {
 export const BUSY_MS = 1_000;
 export const IDLE_MS = 5_000;
 
+/** Returns the pause after a check that found a mount or an OSD healthy. A very slow node checks less often, to save CPU time. */
+export function healthyPauseMs({ timeouts }: CephNode): number {
+  return timeouts.scale >= 5 ? 5 * IDLE_MS : IDLE_MS;
+}
+
 export function loginAs({ layout, timeouts }: CephNode, entity: string): CephLogin {
   return { conf: layout.conf, entity, keyring: layout.keyring(entity), timeoutMs: timeouts.ms(10_000) };
 }

@@ -5,7 +5,7 @@ import { isPurged, MIN_OSD_BYTES, OsdDump, OsdStatus, type OsdRecord } from "@cl
 import { exists } from "../drivers/files.ts";
 import { CephConnectError } from "../host.ts";
 import { Daemon } from "./daemon.ts";
-import { BUSY_MS, clientLogin, IDLE_MS, withCeph, type CephNode } from "./node.ts";
+import { BUSY_MS, clientLogin, healthyPauseMs, withCeph, type CephNode } from "./node.ts";
 import { createOsd, eraseOsd, findOsdSpace, readOsdRecord, writeOsdRecord } from "./osd-store.ts";
 import { listDataPartitions } from "./partition.ts";
 import { query } from "./queries.ts";
@@ -95,7 +95,7 @@ export class Osd {
     if (status?.state === "active") {
       this.#state = "Up";
       this.#nextPurgeCheck = undefined;
-      return IDLE_MS;
+      return healthyPauseMs(this.#node);
     }
     if (this.#state !== "Starting") this.#state = "Down";
     this.#nextPurgeCheck ??= clock.now() + timeouts.ms(PURGE_CHECK_MS);

@@ -12,7 +12,7 @@ import {
   stateWhileUnmounted,
   type MountProbe,
 } from "@cluster-os/storage";
-import { BUSY_MS, clientLogin, IDLE_MS, type CephNode } from "../ceph/node.ts";
+import { BUSY_MS, clientLogin, healthyPauseMs, IDLE_MS, type CephNode } from "../ceph/node.ts";
 import { query } from "../ceph/queries.ts";
 import { exists } from "../drivers/files.ts";
 import { CephConnectError, type CephConnection } from "../host.ts";
@@ -84,7 +84,7 @@ export class MountReconciler {
     this.#status = { state: "Mounted", ...attachment };
     this.#brokenSince = this.#unexplainedSince = undefined;
     this.#failures = 0;
-    return IDLE_MS;
+    return healthyPauseMs(this.#node);
   }
 
   /** Unmounts, because the mount is not needed. */

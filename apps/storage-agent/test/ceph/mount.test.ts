@@ -66,6 +66,7 @@ describe("the mount", () => {
     await test.rounds(reconciler, 2);
     expect(reconciler.status()?.state).to.equal("Mounted");
     expect(test.connections).to.deep.equal({ opened: 2, closed: 2 });
+    expect(await reconciler.round(), "the pause once mounted").to.equal(25_000);
   });
 
   it("stays through an outage, and is replaced if it is still dead afterwards", async () => {
