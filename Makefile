@@ -21,7 +21,7 @@ endif
 .NOTPARALLEL:
 .PHONY: help help-all deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-environments bench-stick clean \
 	go k3s-program test-k3s bench-addons bench-mpi test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
-	image usb check-config test-usb test-usb-pcs test-usb-native test-vm-all test-vm-jobs test-vm-storage release verify-prereqs install-prereqs packer-validate packer-build
+	image usb check-config test-usb test-usb-pcs test-vm-all test-vm-jobs test-vm-storage release verify-prereqs install-prereqs packer-validate packer-build
 
 # "make help" shows these. "make help-all" shows every target that has a description, under the heading above it.
 COMMON_TARGETS = usb image node cluster down test fmt lint clean help-all
@@ -150,9 +150,6 @@ test-usb: usb ## Check the stick's contents, and take a blank emulated PC from t
 
 test-usb-pcs: usb ## Test the stick on more emulated PCs: a disk with data, Secure Boot, WiFi, a cluster of two, a power cut
 	node tools/run-tests/main.ts scenarios:usb/disk-with-data scenarios:usb/two-pcs
-
-test-usb-native: usb ## Install an emulated PC from the stick, then run its system as a container, up to a notebook cell
-	node tools/run-tests/main.ts scenarios:usb/native
 
 test-vm-all: deps ## Run every scenario for the lab's virtual machines, SLURM included
 	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm

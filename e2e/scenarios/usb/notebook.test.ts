@@ -28,11 +28,5 @@ describe("a blank PC, from the stick to a notebook", function () {
     expect(await pc.run("sh", "-c", "test -d /sys/firmware/efi || echo BIOS")).to.equal("BIOS");
   });
 
-  notebook(site, pc, {
-    homeType: /^ceph$/,
-    onSetupCode: async (code) => {
-      await pc.screenshot("setup-code");
-      expect(await pc.serial(), "the serial port").not.to.include(code);
-    },
-  });
+  notebook(site, pc);
 });

@@ -1,5 +1,4 @@
 import { basename } from "node:path";
-import type { Host } from "./host.ts";
 import type { Pc } from "./pc.ts";
 
 /** CPU seconds since boot. */
@@ -37,10 +36,10 @@ export interface ProfileRow {
   readonly exited: number;
 }
 
-export async function cpuProfileOf(host: Host): Promise<readonly ProfileRow[]> {
-  const processes = await host.run("ps", "-e", "-ww", "--no-headers", "-o", "pid,unit:128,args");
+export async function cpuProfileOf(pc: Pc): Promise<readonly ProfileRow[]> {
+  const processes = await pc.run("ps", "-e", "-ww", "--no-headers", "-o", "pid,unit:128,args");
   // cat fails if a process exits meanwhile.
-  return readCpuProfile(processes, await host.run("sh", "-c", "cat /proc/[0-9]*/stat || true"));
+  return readCpuProfile(processes, await pc.run("sh", "-c", "cat /proc/[0-9]*/stat || true"));
 }
 
 /** `processes` has a line with the PID, unit and command of each process, and `stats` its /proc/PID/stat. The largest row is first. */

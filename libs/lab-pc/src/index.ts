@@ -1,7 +1,5 @@
 /** Emulated PCs on a private network that boot the stick, for the scenarios and the benchmarks. */
-export { Container } from "./container.ts";
 export { cpuProfileOf, cpuUseOf, type CpuUse, type ProfileRow } from "./cpu.ts";
-export type { Host } from "./host.ts";
 export { kubectl, readyCondition, runJob, statusOf, untilReady } from "./node.ts";
 export { Pc } from "./pc.ts";
 export { built, Site } from "./site.ts";

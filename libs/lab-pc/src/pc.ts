@@ -5,12 +5,14 @@ import { findPanic, quoteForShell, startDaemon } from "@cluster-os/lab";
 import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { OVMF, qemuCommand, type Media } from "./hardware.ts";
-import { COMMAND_TIMEOUT_MS, Host, MINUTE_MS } from "./host.ts";
 import { qmp } from "./qmp.ts";
 import type { Site } from "./site.ts";
 
+const MINUTE_MS = 60_000;
+
 /** An emulated PC on a site's LAN. Its state is in files, so a later test run can continue with it. */
-export class Pc extends Host {
+export class Pc {
+  readonly name: string;
   readonly #site: Site;
   readonly #port: number;
   readonly #firmware: "bios" | "secure-boot";
@@ -18,7 +20,7 @@ export class Pc extends Host {
 
   /** CLUSTER_OS_VM_MEMORY overrides `memoryMib`. */
   constructor(site: Site, name: string, port: number, firmware: "bios" | "secure-boot", memoryMib?: number) {
-    super(name);
+    this.name = name;
     this.#site = site;
     this.#port = port;
     this.#firmware = firmware;
@@ -99,6 +101,28 @@ export class Pc extends Host {
     return stripVTControlCharacters((await readFileIfExists(this.#log("serial.log")))?.toString() ?? "");
   }
 
+  /** Waits for a condition and prints the time. Fails early if the PC stops, its kernel panics or its installer gives up. */
+  async until(
+    what: string,
+    condition: () => Promise<boolean>,
+    minutes: number,
+    everyMs = 5_000,
+  ): Promise<void> {
+    const started = performance.now();
+    const check = async (): Promise<true | string | undefined> => {
+      const fault = await this.#fault();
+      if (fault === undefined) return (await condition()) || undefined;
+      return (await condition().catch(() => false)) || fault;
+    };
+    const outcome = await waitFor(check, {
+      what: `${this.name}: ${what}`,
+      timeoutMs: minutes * MINUTE_MS,
+      everyMs,
+    });
+    if (outcome !== true) throw new Error(`${this.name} failed before "${what}": ${outcome}`);
+    console.log(`        (${this.name}: ${what}: ${((performance.now() - started) / 1000).toFixed(0)} s)`);
+  }
+
   async untilSerial(text: string, minutes: number): Promise<void> {
     await this.until(text.trim(), async () => (await this.serial()).includes(text), minutes, 2_000);
   }
@@ -107,13 +131,14 @@ export class Pc extends Host {
     await this.until("SSH", async () => (await this.run("true")) === "", 30, 10_000);
   }
 
+  /** The PC's address on the LAN. Throws until it has one. */
   async address(): Promise<string> {
     const address = await this.#site.lan.leaseOf(this.#port);
     if (address === undefined) throw new Error(`${this.name} has no DHCP lease`);
     return address;
   }
 
-  /** Uses SSH from the LAN's laptop. */
+  /** Runs a command as root, by SSH from the LAN's laptop, and returns its output. Throws if it fails. */
   async run(...argv: readonly string[]): Promise<string> {
     const address = await this.address();
     const options = [
@@ -127,11 +152,7 @@ export class Pc extends Host {
       ...options.flatMap((option) => ["-o", option]),
       ...[`root@${address}`, quoteForShell(argv)],
     ];
-    return (await execa(program, args, { stdin: "ignore", timeout: COMMAND_TIMEOUT_MS })).stdout.trim();
-  }
-
-  screen(): Promise<string> {
-    return this.run("cat", "/dev/vcs1");
+    return (await execa(program, args, { stdin: "ignore", timeout: 15 * MINUTE_MS })).stdout.trim();
   }
 
   /** Saves the journal next to the serial log, or the reason why it cannot be read. */
@@ -142,7 +163,7 @@ export class Pc extends Host {
     );
   }
 
-  protected async fault(): Promise<string | undefined> {
+  async #fault(): Promise<string | undefined> {
     const serial = await this.serial();
     const fault = findPanic(serial) ?? /Installation stopped:.*/.exec(serial)?.[0];
     return fault ?? ((await this.isOn()) ? undefined : "QEMU is not running");

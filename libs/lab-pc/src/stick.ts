@@ -11,15 +11,10 @@ export const TIMEOUT_SCALE = 10;
 
 /** The name by which mtools opens a partition of a disk image, counted from 1. */
 export async function partitionOf(site: Site, image: string, number: number): Promise<string> {
-  return `${image}@@${await partitionOffset(site, image, number)}`;
-}
-
-/** The first byte of a partition of a raw disk image, counted from 1. */
-export async function partitionOffset(site: Site, image: string, number: number): Promise<number> {
   const { partitiontable } = JSON.parse(await site.tool(["sfdisk", "--json", image])) as {
     readonly partitiontable: { readonly partitions: readonly { readonly start: number }[] };
   };
-  return (partitiontable.partitions[number - 1]?.start ?? Number.NaN) * 512;
+  return `${image}@@${(partitiontable.partitions[number - 1]?.start ?? Number.NaN) * 512}`;
 }
 
 /** A USB stick to which dist/cluster-os-usb.img was written. */

@@ -1,10 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
-import { chooseCgroupMode } from "./cgroups.ts";
-import { readCgroupInfo } from "./drivers/cgroup-files.ts";
+import { readFileIfExists } from "@cluster-os/std/drivers";
 import { cleanLab, emptyNamespace } from "./drivers/clean.ts";
-import { raiseHostSettings, restoreHostSettings } from "./drivers/host-settings.ts";
 import {
   changeFabric,
   createTap,
@@ -14,15 +11,11 @@ import {
   unmountNamespaceDirectory,
 } from "./drivers/ip.ts";
 import { createLan } from "./drivers/lan.ts";
-import { NspawnDriver } from "./drivers/nspawn-driver.ts";
-import { LabStore, readBootId, removeDirectory } from "./drivers/store.ts";
+import { LabStore } from "./drivers/store.ts";
 import { planFabric } from "./fabric.ts";
 import { DEFAULT_LAN, LAN } from "./lan.ts";
-import { Machine } from "./machine.ts";
-import { isFabric, labNames, type LabNames } from "./names.ts";
+import { labNames, type LabNames } from "./names.ts";
 import { nicAddress, TAP } from "./qemu.ts";
-import { ENTER_SCRIPT, LAUNCH_SCRIPT } from "./scripts.ts";
-import type { NspawnSpec } from "./state.ts";
 
 /** Where an emulator connects to the LAN. */
 export interface LanPort {
@@ -64,40 +57,6 @@ export class IsolatedLan {
   async down(): Promise<void> {
     if (await cleanLab({ names: this.#names, store: new LabStore(this.#directory) }))
       await unmountNamespaceDirectory();
-    await restoreHostSettings(async () => (await listNamespaces()).some(isFabric));
-  }
-
-  /** The container at a port that no emulator uses. It is off until {@link bootContainer} boots it. */
-  container(number: number): Machine {
-    const store = new LabStore(this.#directory);
-    return new Machine(number, store, this.#names, new NspawnDriver(this.#names, store));
-  }
-
-  /** Boots a container from a root file system. An earlier container at that port is removed, with everything that it wrote. */
-  async bootContainer(number: number, root: Pick<NspawnSpec, "layers" | "images">): Promise<void> {
-    const store = new LabStore(this.#directory);
-    const container = this.container(number);
-    await container.kill();
-    await removeDirectory(store.machine(number).directory);
-    const { hierarchies, unifiedControllers } = await readCgroupInfo();
-    await store.writeLab({
-      version: 2,
-      phase: "up",
-      bootId: await readBootId(),
-      make: {
-        driver: "nspawn",
-        ...root,
-        cgroupMode: chooseCgroupMode(hierarchies, unifiedControllers) ?? "v2",
-      },
-      lan: DEFAULT_LAN,
-      groups: [],
-      unplugged: [],
-      madeNamespaceFolder: false,
-    });
-    await writeFileAtomic(store.script("launch"), LAUNCH_SCRIPT, { mode: 0o700 });
-    await writeFileAtomic(store.script("enter"), ENTER_SCRIPT, { mode: 0o700 });
-    await raiseHostSettings();
-    await container.start();
   }
 
   port(number: number): LanPort {
