@@ -1,14 +1,14 @@
-# Every target is one call; what it does is in the program it calls.
+# Each target runs one command. The logic belongs in the script that it calls.
 SHELL := /bin/bash
 # Node 24 and all tools come with the workspace (npm ci).
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 
 NODES ?= 3
-# Only from the command line.
+# Can be set only on the command line.
 FEATURES =
 FILES =
 MINUTES ?= 30
-# Only from the command line: CONFIG is a common name in the environment.
+# Can be set only on the command line, because CONFIG is a common name in the environment.
 CONFIG =
 export CONFIG
 # kubeadm (default) or k3s. The build tools and the lab read it from the environment.
@@ -233,7 +233,7 @@ debian-packages:
 go: node_modules
 	@tools/deps/go.sh
 
-# Installed again when the lock file is newer; npm writes this file last.
+# Reinstalls when the lock file is newer. npm writes this file last.
 node_modules: node_modules/.package-lock.json
 node_modules/.package-lock.json: package-lock.json
 	@tools/deps/workspace.sh

@@ -1,5 +1,5 @@
 #!/bin/bash
-# An MPI job over three machines: sbatch hello-mpi.sh
+# An MPI job on three nodes: sbatch hello-mpi.sh
 #SBATCH --job-name=hello
 #SBATCH --nodes=3
 #SBATCH --ntasks-per-node=1

@@ -1,4 +1,4 @@
-# Changes the shared file system that the cluster creates by itself. Every field is optional.
+# Changes the shared file system that the cluster creates automatically. Every field is optional.
 apiVersion: cluster-os.dev/v1alpha1
 kind: SharedFilesystem
 metadata:

@@ -1,5 +1,5 @@
 # SLURM on every node, with a partition for short jobs and a user. This replaces the SlurmCluster that the cluster
-# creates by itself. Every field of the spec is optional.
+# creates automatically. Every field of the spec is optional.
 apiVersion: cluster-os.dev/v1alpha1
 kind: SlurmCluster
 metadata:

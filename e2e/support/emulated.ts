@@ -50,7 +50,7 @@ export async function succeedsOn(number: number, ...argv: readonly string[]): Pr
   return (await (await lab.machine(number)).exec(argv)).exitCode === 0;
 }
 
-/** The name of the node that machine `number` became. */
+/** The node name of machine `number`. */
 export async function nameOf(number: number): Promise<string> {
   return on(number, "hostname");
 }

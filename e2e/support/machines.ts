@@ -44,7 +44,7 @@ export async function machinesByRole(lab: Lab): Promise<MachinesByRole> {
   return { servers: having("server"), worker };
 }
 
-/** The running machine that is the node of this name. */
+/** The running machine with this node name. */
 export async function machineOf(lab: Lab, node: string): Promise<Machine> {
   for (const machine of await lab.machines()) {
     const { exitCode, stdout } = await machine.exec(["hostname"]).catch(() => ({ exitCode: 1, stdout: "" }));

@@ -23,7 +23,7 @@ export async function allReady(count: number): Promise<boolean> {
   return nodes.length === count && nodes.every(isReady);
 }
 
-/** The name of the node that machine `number` became. */
+/** The node name of machine `number`. */
 export async function nodeNameOf(number: number): Promise<string> {
   return (await must(["shell", `m${number}`, "--", "hostname"])).trim();
 }

@@ -10,13 +10,13 @@ packages=(
   g++ python3                                            # node-gyp: the native part of libs/node-wireguard
   python3-venv                                           # the Python checks and the environment builder's libraries
   bubblewrap bzip2                                       # the environment builder and its tests
-  mmdebstrap zstd dpkg-dev                               # the machines' Debian tree, our packages
-  systemd-container iproute2 nftables conntrack          # machines and their network
+  mmdebstrap zstd dpkg-dev                               # the lab's Debian tree, our packages
+  systemd-container iproute2 nftables conntrack          # lab machines and their network
   procps kmod                                            # pgrep, sysctl and modprobe, which a minimal Debian lacks
   dnsmasq-base curl openssh-client                       # the lab's router and laptop
   buildah                                                # the operator's image
   haproxy busybox                                        # the tests of the balancer and of the API's LAN address
-  wireguard-tools iputils-ping openssl                   # looking at the mesh from outside
+  wireguard-tools iputils-ping openssl                   # inspecting the mesh from outside
   fdisk e2fsprogs dosfstools squashfs-tools              # the installer's tests
   rsync attr                                             # storage-agent's tests of homes and quotas
   mtools xorriso qemu-utils                              # make release reads the images

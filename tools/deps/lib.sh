@@ -1,4 +1,4 @@
-# Functions shared by the scripts in this folder. Source it; it changes to the repository root.
+# Functions shared by the scripts in this directory. Source it; it changes to the repository root.
 # shellcheck shell=bash
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.." || exit
 

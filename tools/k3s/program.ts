@@ -7,7 +7,7 @@ import { pipeline } from "node:stream/promises";
 import { execa } from "execa";
 import { CACHE } from "../deb/args.ts";
 
-/** The release that is packed; the driver in libs/kubernetes is written for it. */
+/** The release that is packaged. The driver in libs/kubernetes is written for it. */
 export const K3S_VERSION = "v1.34.9+k3s1";
 const RELEASES = "https://github.com/k3s-io/k3s/releases/download";
 const PROGRAM = "k3s";

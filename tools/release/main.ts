@@ -11,7 +11,7 @@ if (process.argv.length > 2) {
   process.exit(2);
 }
 
-// The default handlers would exit without removing the draft.
+// The default handlers would exit without removing the temporary directory.
 const stop = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
 

@@ -46,7 +46,7 @@ describe("documents", () => {
     expect(anchorsOf(text)).to.deep.equal(["slurms-status--o-json", "1-start"]);
   });
 
-  it("relative links are found, others are not", () => {
+  it("finds relative links and ignores others", () => {
     const text =
       '[a](b.md#part) ![c](d.png "title") [e](https://x.y/z.md) [f](#here) `[g](h.md)`\n```\n[i](j.md)\n```\n[k]: l/m.md';
     expect(relativeLinks(text)).to.deep.equal(["b.md#part", "d.png", "#here", "l/m.md"]);

@@ -120,7 +120,7 @@ describe("layering", function () {
     expect(pureSources.length).to.be.greaterThan(10);
   });
 
-  it("cores leave sockets, files, programs and timers to their drivers", () => {
+  it("cores leave sockets, files, processes and timers to their drivers", () => {
     const violations = pureSources.flatMap((file) =>
       importsOf(file, read(file))
         .filter(({ kind }) => kind !== "type")

@@ -57,7 +57,7 @@ describe("counts of test runs", () => {
     expect(sum([readCounts(file)]).failures).to.deep.equal(["mesh drops peers: it ended with 1: | why"]);
   });
 
-  it("ends with one plain line, and zero only if something passed and nothing failed", () => {
+  it("ends with a summary line, and status 0 only if a test passed and none failed", () => {
     expect(summaryLine({ ...ONE_PASSED, passed: 12, skips: ["a"] })).to.equal(
       "12 passed, 0 failed, 1 skipped",
     );

@@ -36,7 +36,7 @@ export function readCounts(resultsFile: string): Counts {
     : counts;
 }
 
-/** The counts of all runs that one command made. A non-zero exit code is a failure even if every test passed. */
+/** The counts of all test runs of one command. A non-zero exit code is a failure even if every test passed. */
 export function countsOf(resultsFiles: readonly string[], exitCode: number): Counts {
   const total = sum(resultsFiles.map(readCounts));
   if (exitCode === 0 || total.failed > 0) return total;

@@ -17,7 +17,7 @@ export const runInForeground: Run = async (program, args, options = {}) => {
   return result.exitCode ?? 1;
 };
 
-/** The output is passed to `print` when the program has ended. At niceness 19 it gets only the CPU time that others leave. */
+/** The output is passed to `print` when the process has exited. At niceness 19 it gets only the CPU time that others leave. */
 export function runInBackground(print: (output: string) => void, niceness: number): Run {
   return async (program, args, options = {}) => {
     const result = await execa("nice", ["-n", String(niceness), program, ...args], {

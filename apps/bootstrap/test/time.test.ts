@@ -196,7 +196,7 @@ describe("TimeController", () => {
     expect(chrony.actions).to.deep.equal([]);
   });
 
-  it("leaves chrony alone while there is nothing to follow", async () => {
+  it("leaves chrony unchanged while there is no time source", async () => {
     const { chrony, time } = controller([]);
     await time.round(never);
     expect(chrony.actions).to.deep.equal([]);

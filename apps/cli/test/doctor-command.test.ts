@@ -144,7 +144,7 @@ describe("cluster-os doctor", () => {
     expect((await type("doctor", { thisMachine: one })).stdout).to.include("could not be read: connections");
   });
 
-  it("names what it could not read", async () => {
+  it("lists the sources that it could not read", async () => {
     const bare = new FakeMachine(1, new Error("bootstrap is not running on this machine"));
     const facts = await gatherFacts(bare, { nowMs: NOW_MS, retryMs: 1 });
     expect(unread(facts)).to.deep.equal([

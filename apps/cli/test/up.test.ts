@@ -170,7 +170,7 @@ describe("up", () => {
     expect(stdout.split("\u001b[3F\u001b[J").at(-1)).to.match(/^\n\$ kubectl get clusternodes/);
   });
 
-  it("waits for machines that run already instead of booting others", async () => {
+  it("waits for already running machines instead of booting others", async () => {
     const machines = [1, 2, 3].map((number) => new FakeMachine(number));
     for (const machine of machines) machine.objects.set("/clusternodes", clusterNodes(3));
     const lab = new FakeLab(...machines);

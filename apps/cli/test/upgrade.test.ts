@@ -85,7 +85,7 @@ describe("cluster-os upgrade", () => {
     expect(stdout).to.include("n-b: no space left");
   });
 
-  it("has a status, in JSON too", async () => {
+  it("prints its status, also as JSON", async () => {
     const now = report({ what: "n-b is upgraded" }, "v1.34.4");
     const thisMachine = serverWith(now);
     expect((await type("upgrade status", { lab: none, thisMachine })).stdout).to.include(

@@ -61,7 +61,7 @@ export class Access implements Disposable {
     return this.#renewAt - clock.now();
   }
 
-  /** Resolves once there is access for the first time, or `signal` is aborted. */
+  /** Resolves when API access is first available, or `signal` is aborted. */
   async opened(signal: AbortSignal): Promise<void> {
     // A past abort is not signaled again, and a promise that never settles makes the process exit with an error.
     if (signal.aborted) return;

@@ -32,7 +32,7 @@ export interface AgentOptions {
   readonly timeouts?: Timeouts;
 }
 
-/** Milliseconds between the rounds of each loop. */
+/** Milliseconds between the passes of each loop. */
 export interface AgentPace {
   /** The shortest time between two requests for a certificate. */
   readonly accessMs: number;

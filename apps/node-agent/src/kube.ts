@@ -7,12 +7,12 @@ export interface ObservedNode {
   readonly status: ClusterNodeStatus | undefined;
 }
 
-/** All that node-agent may do with the Kubernetes API. Failures are {@link KubeError}s. */
+/** The Kubernetes API operations that node-agent may use. Failures are {@link KubeError}s. */
 export interface AgentKube extends Disposable {
   /** The connection itself, for the roles. */
   readonly client: KubeClient;
   readNode(signal: AbortSignal): Promise<ObservedNode>;
-  /** Server-side apply of this agent's part of the status; returns what the API then has. */
+  /** Writes this agent's part of the status by server-side apply, and returns the stored result. */
   applyStatus(status: ClusterNodeStatus, signal: AbortSignal): Promise<ObservedNode>;
   /** Renews the node's Lease. `wallTimeMs` (Unix ms) is informational: observers use their own clocks. */
   renewLease(wallTimeMs: number, signal: AbortSignal): Promise<void>;

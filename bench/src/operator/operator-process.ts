@@ -23,7 +23,7 @@ export interface OperatorSnapshot {
   readonly samples: readonly Sample[];
 }
 
-/** The operator as its image runs it: bundled, under the chart's limits, as its own service account. */
+/** Runs the operator as its image does: bundled, under the chart's limits, as its own service account. */
 export class OperatorProcess implements AsyncDisposable {
   readonly #directory: string;
   readonly #cgroup: Cgroup;

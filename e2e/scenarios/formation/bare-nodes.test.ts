@@ -75,7 +75,7 @@ describe("bare nodes become a cluster", function () {
       expect(controlPlane.voters.map(({ healthy }) => healthy)).to.deep.equal([true, true, true]);
     });
 
-    it("has a WireGuard handshake between every two machines", async () => {
+    it("has a WireGuard handshake between every pair of nodes", async () => {
       for (const machine of MACHINES) {
         await waitFor(async () => (await handshakes(machine)).filter((at) => at > 0).length === 2, {
           what: `m${machine}'s handshakes with both others`,

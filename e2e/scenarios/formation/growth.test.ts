@@ -47,7 +47,7 @@ describe("a cluster that grows from one machine to five and shrinks to three", f
       await write(`at-${machines}`);
     });
 
-  it("two servers that leave, etcd's leader first, hand their votes to the workers", async () => {
+  it("two servers that leave, etcd's leader first, are replaced as voters by the workers", async () => {
     for (let left = 0; left < 2; left += 1) {
       const leader = await leaderMachine();
       departed.push(leader.number);

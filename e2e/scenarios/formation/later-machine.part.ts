@@ -24,7 +24,7 @@ export function describeLaterMachine(lab: Lab): void {
     expect(await clusterNodes().then((nodes) => nodes.filter(isReady))).to.have.length(3);
   });
 
-  it("is admitted once the join key is enough again, and becomes a worker", async () => {
+  it("is admitted once the join key suffices again, and becomes a worker", async () => {
     await setAdmissionMode("Open");
     const find = async () => (await clusterNodes()).find(({ metadata }) => metadata.name === name);
     await timed("Ready", async () => isReady(await find()), 3 * MINUTE_MS);

@@ -24,7 +24,7 @@ export const ADMIT_ONE_LABEL = {
   },
 };
 
-/** A workload whose pods answer HTTP requests on port 8080. */
+/** A workload whose pods serve HTTP requests on port 8080. */
 export function workload(kind: string, name: string, container: object = {}, spec: object = {}): object {
   const labels = { app: name };
   const template = { metadata: { labels }, spec: { containers: [{ ...SERVER, ...container }] } };

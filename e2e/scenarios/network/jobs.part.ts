@@ -23,7 +23,7 @@ if world.rank == 0:
     print(len(payload), *hosts)
 `;
 
-/** The usual rendezvous of distributed training. The other node prints the name that it called and the address that answered. */
+/** The usual rendezvous of distributed training. The other node prints the name that it called and the address that responded. */
 const RENDEZVOUS = `
 import socket, subprocess, time
 first = subprocess.check_output(["scontrol", "show", "hostnames"], text=True).split()[0]

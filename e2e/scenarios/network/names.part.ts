@@ -25,7 +25,7 @@ export function describeNames({ lab, nodes, node }: LanCluster): void {
     await expectOutsideNameInPods(node(1));
     await lab.router().stop();
     try {
-      // Until then, an answer could come from CoreDNS's cache.
+      // Until then, a response could come from CoreDNS's cache.
       await timed("no answer", async () => !(await probe(node(1).name, ["dns", LAN.outsideName])).succeeded);
     } finally {
       await lab.router().start({ nameServer: LAN.secondNameServer });

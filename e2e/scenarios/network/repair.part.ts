@@ -59,7 +59,7 @@ export function describeRepair({ lab, nodes, node }: LanCluster): void {
 
   it("its firewall, masquerading and Services after `nft flush ruleset`", async () => {
     const { machine, name } = target();
-    // The name needs the DNS Service. The answer needs masquerading, because the router has no route to pods.
+    // The name needs the DNS Service. The response needs masquerading, because the router has no route to pods.
     const fetchPage = () => mustProbe(name, ["get", `http://${LAN.outsideName}/`]);
     await eventually("the page, before", fetchPage);
     await machine.run(["nft", "flush", "ruleset"]);

@@ -107,7 +107,7 @@ describe("what shows that a cluster is in use", () => {
       expect(findUse([inDefault("Event", "x"), listed])).to.equal(use);
     });
 
-  it("none of what is installed in every cluster", () => {
+  it("not the objects that are installed in every cluster", () => {
     expect(findUse(baseObjects())).to.equal(undefined);
   });
 });

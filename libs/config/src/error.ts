@@ -1,4 +1,4 @@
-/** One thing that is wrong with the file. */
+/** One problem in the file. */
 export interface ConfigProblem {
   /** Counted from 1. */
   readonly line?: number;

@@ -43,7 +43,7 @@ export class FencerClient {
     return this.#request(`extend ${epoch} ${Math.floor(deadlineMs)}`, signal);
   }
 
-  /** Asks the program to exit, and never starts it again in this epoch or an older one. */
+  /** Requests that the program exit, and never starts it again in this epoch or an older one. */
   stop(epoch: number, signal?: AbortSignal): Promise<FencerStatus> {
     return this.#request(`stop ${epoch}`, signal);
   }

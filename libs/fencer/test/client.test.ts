@@ -9,7 +9,7 @@ import { FENCER_TIMEOUT_MS, FencerClient, FencerError } from "../src/index.ts";
 describe("FencerClient", function () {
   this.timeout(60_000);
 
-  it("waits for a response as long as it is told to", async () => {
+  it("waits for a response for the configured time", async () => {
     await using cleanup = new AsyncDisposableStack();
     const directory = await mkdtemp(join(tmpdir(), "fencer-"));
     cleanup.defer(() => rm(directory, { recursive: true }));

@@ -21,7 +21,7 @@ export type Diagnostic =
    * must decide.
    */
   | { readonly kind: "initialiser-lost"; readonly initialiser: NodeId; readonly epoch: number }
-  /** No address plan avoids the networks that the founders are on. */
+  /** No address plan avoids the networks that the initial members are on. */
   | { readonly kind: "no-address-plan"; readonly reason: string }
   /** The founders' config files have different address plans. */
   | { readonly kind: "address-plan-conflict"; readonly plans: readonly string[] }
@@ -31,7 +31,7 @@ export type Diagnostic =
   | { readonly kind: "incompatible-version"; readonly nodeId: NodeId; readonly version: string }
   /** This node was revoked. */
   | { readonly kind: "revoked" }
-  /** This node's cluster dissolved into another one. */
+  /** This node's cluster was merged into another one. */
   | { readonly kind: "dissolved"; readonly into: string };
 
 /** Explains a condition and its remedy in a sentence or two. */

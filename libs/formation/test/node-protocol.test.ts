@@ -163,7 +163,7 @@ describe("node protocol", () => {
     expect(nodes[0]!.protocol.roster!.indexOf(late.nodeId)).to.equal(7);
   });
 
-  it("spreads the established record to all, once a majority joined", () => {
+  it("gossips the established record to all once a majority has joined", () => {
     const { lan, nodes } = formed(3);
     for (const node of nodes.slice(0, 2)) lan.feed(node, { kind: "joined", epoch: 0 });
     lan.runUntil(() => nodes.every((node) => node.of("established").length === 1), 20_000);

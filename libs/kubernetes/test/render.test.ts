@@ -225,7 +225,7 @@ describe("the balancer", () => {
     );
   });
 
-  it("is the same whatever the order of its servers", () => {
+  it("does not depend on the order of its servers", () => {
     fc.assert(
       fc.property(fc.shuffledSubarray([1, 2, 3, 4, 5], { minLength: 5 }), (order) => {
         expect(renderBalancer(placement(1, order))).to.equal(renderBalancer(placement(1, [1, 2, 3, 4, 5])));

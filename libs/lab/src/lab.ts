@@ -31,7 +31,7 @@ import type { LabOptions } from "./options.ts";
 export type UpOptions = Artifacts & {
   /** How many machines: m1 to mN. */
   readonly nodes: number;
-  /** The content of /etc/cluster-os/cluster-os.yaml, the same for all; nothing else is written into a machine. */
+  /** The content of /etc/cluster-os/cluster-os.yaml, the same on all machines. Nothing else is written to a machine. */
   readonly config: string;
   /** Adds a router and a laptop. Without it, machines have only IPv6 link-local addresses. */
   readonly lan?: LanSettings;
@@ -124,7 +124,7 @@ export class Lab {
     return this.machines();
   }
 
-  /** Boots one more machine of a lab that is up. */
+  /** Boots an additional machine in a running lab. */
   async add(config: string): Promise<Machine> {
     await using _lock = await this.#lock();
     const lab = await this.#requireLab();

@@ -22,11 +22,11 @@ export interface MachineStatus {
 export interface LogOptions {
   /** Only this unit's lines. */
   readonly unit?: string;
-  /** How many of the last lines; all of them if left out. */
+  /** The number of lines from the end. Default: all. */
   readonly lines?: number;
   /** Streams new lines until the signal is aborted or the machine stops. */
   readonly follow?: boolean;
-  /** Where the lines go: standard output, or back in the result. Default "inherit". */
+  /** Whether the lines are printed to standard output or returned in the result. Default "inherit". */
   readonly stdout?: "inherit" | "capture";
   readonly signal?: AbortSignal;
 }

@@ -14,7 +14,7 @@ export interface HostInfo {
   readonly cgroupMode: CgroupMode | undefined;
   /** Permission bits of /dev/null. */
   readonly nullMode: number;
-  /** Free bytes where machines keep their disks. */
+  /** Free bytes on the file system with the machines' disks. */
   readonly freeBytes: number;
   /** MemAvailable, in bytes. */
   readonly availableBytes: number;

@@ -227,7 +227,7 @@ describe("a real lab", function () {
     expect((await one.exec(["test", "-e", "/root/stopped"])).exitCode).to.equal(0);
   });
 
-  it("follows a machine that reboots itself", async () => {
+  it("keeps track of a machine that reboots itself", async () => {
     const one = await machine(2);
     await one.waitBooted();
     const before = (await one.status()).leader;
@@ -255,7 +255,7 @@ describe("a real lab", function () {
     expect(String(none)).to.include("no machine m4").and.include("m1, m2, m3");
   });
 
-  it("leaves nothing when it goes down, even after systemd-nspawn was killed", async () => {
+  it("leaves nothing behind at teardown, even after systemd-nspawn was killed", async () => {
     const supervisors = (await execa("pgrep", ["-f", "--", `--directory=${work}/${NAME}/m1/`])).stdout
       .split("\n")
       .map(Number);

@@ -21,7 +21,7 @@ import {
 } from "./mini-network.ts";
 
 const STRANGER = 66;
-/** Kind, version, audience, cluster, ring key, sender and nonce. */
+/** Kind, version, audience, cluster, gossip key, sender and nonce. */
 const HEADER_BYTES = 55;
 const idOf = (number: number): NodeId => identityNumber(number).nodeId;
 const sends = (effects: readonly MembershipEffect[]) => effects.filter((effect) => effect.kind === "send");

@@ -13,7 +13,7 @@ type HoldRequest = Extract<Message, { kind: "hold" }>;
 export class Follower {
   readonly #context: Context;
   readonly #collector: Collector;
-  /** The latest request to hold that was granted; `at` is by the leader's clock. */
+  /** The latest hold request that was granted. `at` is on the leader's clock. */
   #granted: Pick<HoldRequest, "epoch" | "at"> | undefined;
 
   constructor(context: Context) {

@@ -218,10 +218,10 @@ describe("evaluateClock", () => {
 });
 
 describe("two clocks", () => {
-  it("are compared at the middle of the exchange", () =>
+  it("are compared at the midpoint of the round trip", () =>
     expect(clockOffset({ askedAt: 1_000, answeredAt: 1_200, theirs: 5_100 })).to.equal(-4_000));
 
-  it("an offset is wrong by at most half the exchange", () => {
+  it("an offset's error is at most half the round trip", () => {
     const ms = fc.integer({ min: 0, max: 3_000 });
     fc.assert(
       fc.property(ms, ms, fc.integer({ min: -4e6, max: 4e6 }), (there, back, ahead) => {

@@ -321,7 +321,7 @@ rules:
     verbs: [bind]
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
-# What Helm needs in the namespace jupyterhub, including the rights that the release grants to the hub.
+# What Helm needs in the namespace jupyterhub, including the permissions that the release grants to the hub.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -393,7 +393,7 @@ rules:
     verbs: [list, watch]
 ---
 # Source: cluster-os/templates/rbac/workspace-operator.yaml
-# What workspace-operator may do. admission-policies.yaml limits the names of what it creates.
+# Permissions of workspace-operator. admission-policies.yaml limits the names of what it creates.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -8,7 +8,7 @@ const UNIT = "cluster-os-wireguard.service";
 const SOCKET = `/run/wireguard/${MESH_INTERFACE}.sock`;
 
 /**
- * The userspace WireGuard. It is a unit of its own so that the mesh, and the cluster on it, outlives a restart of
+ * Userspace WireGuard. It is a separate unit, so that the mesh, and the cluster on it, survives a restart of
  * bootstrap.
  */
 export function wireGuardUnit(timeouts: Timeouts): MeshInterfaceOptions["daemon"] {

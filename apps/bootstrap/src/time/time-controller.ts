@@ -163,7 +163,7 @@ export class TimeController {
       ? this.#bootstrapPhase === "setting-clock" || (await chrony.isPoolTrusted?.()) === true
       : !isMember;
     const pool = usesPool ? await this.#pool() : undefined;
-    // Alone and without outside sources there is nothing to follow.
+    // A single node without external sources has nothing to synchronize with.
     if (!isMember && outside.length === 0 && pool === undefined) return undefined;
     const servers = view.otherServers(self);
     const serves = isServer && this.#mayServe(observed, servers.length);

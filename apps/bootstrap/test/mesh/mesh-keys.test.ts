@@ -83,7 +83,7 @@ describe("a node's WireGuard keys", () => {
     expect((await start()).current.publicKey, "after a restart").to.deep.equal(next);
   });
 
-  it("are announced again after a restart in between, before they are used", async () => {
+  it("are announced again before use if a restart came in between", async () => {
     const before = await start();
     aheadMs = 31 * DAY_MS;
     await before.round();

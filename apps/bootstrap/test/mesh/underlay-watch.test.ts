@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { UnderlayWatch } from "../../src/mesh/underlay-watch.ts";
 
 describe("a node whose underlay addresses change", () => {
-  it("nudges every peer once, when its addresses changed and not before", async () => {
+  it("nudges every peer once, and only after its addresses changed", async () => {
     let addresses: readonly string[] = ["192.0.2.7", "fe80::7"];
     const nudged: (readonly string[])[] = [];
     const watch = new UnderlayWatch({

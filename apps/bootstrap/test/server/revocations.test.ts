@@ -169,7 +169,7 @@ describe("revocations in the API", () => {
     expect(removed).to.have.length(1);
   });
 
-  it("follow from the spec of a ClusterNode", async () => {
+  it("are derived from the spec of a ClusterNode", async () => {
     const { revocations, revoked } = onServer();
     await setSpec(nodeName(worker));
     await revocations.round(NOW);

@@ -19,9 +19,9 @@ from .web_client import TIMEOUT_SCALE, Unavailable, request
 #: How long a server may take to start, mostly in SLURM's queue or pulling an image.
 START_SECONDS = round(max(3600, 900 * TIMEOUT_SCALE))
 TRIAL_SECONDS = round(300 * TIMEOUT_SCALE)
-#: How long the server may take to answer once its pod or job runs.
+#: How long the server may take to respond once its pod or job runs.
 ANSWER_SECONDS = 300 * TIMEOUT_SCALE
-#: How long a start waits for a service that does not answer. A failover takes less.
+#: How long a start waits for a service that does not respond. A failover takes less.
 OUTAGE_SECONDS = 180 * TIMEOUT_SCALE
 ACCOUNT_SECONDS = 60 * TIMEOUT_SCALE
 

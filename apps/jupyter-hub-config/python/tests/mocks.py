@@ -31,7 +31,7 @@ def end(process):
 
 
 class Mock:
-    #: Connections are closed without an answer.
+    #: Connections are closed without a response.
     down = False
 
     def __init__(self):

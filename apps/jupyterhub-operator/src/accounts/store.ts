@@ -1,4 +1,4 @@
-/** The accounts in the Kubernetes API. Nothing is cached, so all replicas give the same answer. */
+/** The accounts in the Kubernetes API. Nothing is cached, so all replicas return the same result. */
 import {
   ClusterNode,
   ClusterUser,

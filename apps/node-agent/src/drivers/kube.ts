@@ -12,10 +12,10 @@ import { Timeouts } from "@cluster-os/std";
 import type { Credentials } from "../access.ts";
 import type { AgentKube, ObservedNode } from "../kube.ts";
 
-/** Field manager of what node-agent applies; the servers' conditions have another. */
+/** node-agent's field manager. The servers write their conditions with a different one. */
 export const FIELD_MANAGER = "cluster-os-node-agent";
 
-/** The Lease lives three times as long: a call that hangs costs one renewal, not the node. */
+/** The Lease lasts three times as long, so a call that hangs loses one renewal but does not expire the Lease. */
 const CALL_TIMEOUT_MS = 4000;
 
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
@@ -26,7 +26,7 @@ export interface OpenOptions {
   readonly bootId?: string | undefined;
 }
 
-/** Opens the API with a certificate in memory. */
+/** Connects to the API with an in-memory certificate. */
 export function openKube(credentials: Credentials, options: OpenOptions): AgentKube {
   const { timeouts = Timeouts.DEFAULT, bootId } = options;
   const { server, caPem, certificatePem, keyPem, nodeName: name } = credentials;

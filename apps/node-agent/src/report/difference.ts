@@ -8,7 +8,7 @@ export function isReported(wanted: ClusterNodeStatus, current: ClusterNodeStatus
   return canonical(wanted) === canonical(withoutLeftovers({ ...current, conditions: own }, wanted));
 }
 
-/** Which parts differ, for the log: fields by name, conditions by type. */
+/** Lists the differences for the log: fields by name, conditions by type. */
 export function changedParts(
   wanted: ClusterNodeStatus,
   current: ClusterNodeStatus | undefined,

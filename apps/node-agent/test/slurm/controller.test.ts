@@ -227,7 +227,7 @@ describe("slurm: the result of a reload of slurmctld", () => {
     it(name, () => expect(reloadResult(77, hasResponded, now)).to.equal(expected));
 });
 
-describe("slurm: the saved state before slurmctld", () => {
+describe("slurm: the saved state before slurmctld starts", () => {
   const withReplica = (replicaRole: Parameters<typeof replicaState>[0], observed = READY) => ({
     ...observed,
     state: replicaState(replicaRole),
@@ -350,7 +350,7 @@ describe("slurm: a planned move of the controller", () => {
   ]);
 });
 
-describe("slurm: the REST API beside the controller", () => {
+describe("slurm: the REST API on the controller's node", () => {
   const address = "10.86.0.1";
   table([
     {
@@ -398,7 +398,7 @@ describe("slurm: the REST API beside the controller", () => {
   ]);
 });
 
-describe("slurm: accounting beside the controller", () => {
+describe("slurm: accounting on the controller's node", () => {
   const setting = { conf: "StoragePass=1\n", signer: "munge" } as const;
   const desired: DesiredController = { ...DESIRED, database: setting };
   const database = { unit: "active", digest: databaseDigest(setting.conf) } as const;

@@ -93,7 +93,7 @@ export function planToken(observed: TokenObserved): TokenPlan {
 }
 
 /**
- * Returns whether slurmctld accepts tokens of the current key generation. While it does not report, the previous result stands,
+ * Returns whether slurmctld accepts tokens of the current key generation. While it does not report, the previous result applies,
  * because a controller that moves receives the key before it starts.
  */
 function isKeyLoaded({ before, keyGeneration, loadedKeyGeneration }: TokenObserved): boolean {

@@ -8,7 +8,7 @@ import { z } from "zod";
 import type { Host } from "../host.ts";
 
 const PARTITION_NAME = "cluster-os-data";
-/** The installer zeroes this much at each end. The signatures of file systems, RAID and LVM lie within it. */
+/** The installer zeroes this much at each end. The signatures of file systems, RAID and LVM are within it. */
 const EDGE_BYTES = 4 * 2 ** 20;
 const LABEL_BYTES = 4096;
 const LINKS = "/dev/disk/by-partuuid";

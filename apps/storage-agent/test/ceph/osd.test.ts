@@ -36,7 +36,7 @@ describe("the OSD", () => {
       expect(test.ran.join()).not.to.include(KEY);
     });
 
-  it("keeps its data and starts, whatever the desired state says, until Ceph has purged it", async () => {
+  it("keeps its data and starts, regardless of the desired state, until Ceph has purged it", async () => {
     using test = storingNode();
     await new Osd(test.node, undefined).round();
     delete test.spec.osd;

@@ -18,7 +18,7 @@ export type WorkloadRole = Exclude<NodeRoleName, "server" | "worker">;
  */
 export const APPLY_ROLES_ANNOTATION = "cluster-os.dev/apply-roles";
 
-/** The parts of a ClusterNode that say which roles it should have. */
+/** The parts of a ClusterNode that determine which roles it should have. */
 export interface WithRoles {
   readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> | undefined };
   readonly spec?: { readonly roles?: readonly string[] | undefined } | undefined;

@@ -41,7 +41,7 @@ export function environmentVolumePath(id: string): string {
 export const ENVIRONMENTS_CONFIG_MAP = "software-environments";
 export const ENVIRONMENTS_DESIRED_KEY = "desired.json";
 
-/** The ClusterNode condition that says whether the node has mounted the default version of every environment. */
+/** The ClusterNode condition that reports whether the node has mounted the default version of every environment. */
 export const ENVIRONMENTS_READY_CONDITION = "EnvironmentsReady";
 
 /** The Node label that pods select to run only where that condition is true, and its value. */

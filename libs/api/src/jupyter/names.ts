@@ -31,7 +31,7 @@ export const JUPYTERHUB_CREATED_CONFIG_MAP = "jupyterhub-created";
 /** Label of the namespace jupyterhub if the operator created it. The admission policies apply only there. */
 export const JUPYTERHUB_NAMESPACE_LABEL = "cluster-os.dev/notebooks";
 
-/** The Node label that says which build of the package a node has, and so which images. */
+/** The Node label that shows which build of the package a node has, and so which images. */
 export const JUPYTER_BUILD_LABEL = "cluster-os.dev/jupyter-build";
 
 /** The value of {@link JUPYTER_BUILD_LABEL} for the operator's image. Undefined if it is not an image of the package. */

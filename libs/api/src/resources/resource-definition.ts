@@ -48,7 +48,7 @@ export interface ResourceDefinition {
   readonly page?: ResourcePage;
 }
 
-/** "cluster-os.dev/v1alpha1": the apiVersion of a resource's objects. */
+/** The apiVersion of a resource's objects, such as "cluster-os.dev/v1alpha1". */
 export function apiVersionOf(resource: Pick<ResourceDefinition, "group" | "version">): string {
   return `${resource.group}/${resource.version}`;
 }

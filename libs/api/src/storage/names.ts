@@ -11,7 +11,7 @@ export const STORAGE_LABEL_VALUE = "mounted";
 /** The role, in a ClusterNode's spec and status, of a node that stores data. */
 export const STORAGE_ROLE = "storage";
 
-/** The ClusterNode condition that says whether the node uses the shared /home. */
+/** The ClusterNode condition that reports whether the node uses the shared /home. */
 export const STORAGE_MOUNTED_CONDITION = "StorageMounted";
 
 /** Annotation of the SharedFilesystem: create the file system although an unreachable node may hold an earlier one. */

@@ -35,7 +35,7 @@ export const Beacon = z.object({
   ringKeyId: RingKeyId.optional(),
   wireguardKey: bytesOf(32),
   sealingKey: bytesOf(32),
-  /** How many founders the sender waits for. */
+  /** How many initial members the sender waits for. */
   expect: z.int().min(1).optional(),
   /** The sender's zone, if configured. The initial servers are spread over zones. */
   zone: z.string().max(63).optional(),

@@ -118,7 +118,7 @@ export class NodeProtocol {
     return state ? [{ kind: "persist", state }, ...this.#effects] : this.#effects;
   }
 
-  /** Whether a message can be dropped unread, judging by up to 128 of its first bytes. */
+  /** Whether a message can be dropped unread, based on up to 128 of its first bytes. */
   refuses(start: Uint8Array): boolean {
     if (start[0] === MEMBERSHIP_KIND) return this.#membership?.refuses(start) ?? true;
     const record = unframe(start);

@@ -38,7 +38,7 @@ export async function runOperator({ name, create, connect = connectTo }: Operato
   onShutdown(() => stopping.abort());
   try {
     const connection = await connect(kubeconfig);
-    // The same in every term, so that a replica can renew a Lease that it lost and that nobody else has taken.
+    // The same in every term, so that a replica can renew a Lease that it lost and that no other replica has taken.
     const identity = `${candidate}_${toHex(systemRng.bytes(4))}`;
     // A replica that has lost its Lease, or handed it to a successor, starts again as a candidate.
     while (!stopping.signal.aborted) {

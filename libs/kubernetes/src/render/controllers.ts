@@ -36,7 +36,7 @@ export function apiServerArgs(timeouts: Timeouts): Readonly<Record<string, strin
 
 export function controllerManagerArgs(timeouts: Timeouts): Readonly<Record<string, string>> {
   return {
-    // A node's pod network follows from its index; bootstrap writes it to the Node.
+    // A node's pod network is derived from its index; bootstrap writes it to the Node.
     "allocate-node-cidrs": "false",
     "node-monitor-grace-period": duration(timeouts.seconds(20)),
     ...(timeouts.scale > 1 && { "node-startup-grace-period": duration(timeouts.seconds(60)) }),

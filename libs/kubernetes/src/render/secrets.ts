@@ -26,7 +26,7 @@ const Stored = z.object({
   ]),
 });
 
-/** The key in a file from {@link renderSecretsEncryption}. Throws if it is anything else. */
+/** Returns the key in a file from {@link renderSecretsEncryption}. Throws if it is anything else. */
 export function readSecretsKey(configuration: string): string {
   return Stored.parse(parse(configuration)).resources[0].providers[0].secretbox.keys[0].secret;
 }

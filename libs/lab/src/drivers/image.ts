@@ -51,7 +51,7 @@ export async function touch(image: string): Promise<void> {
 
 async function buildImage({ tools, layers, cacheFolder }: ImageOptions, image: string): Promise<void> {
   for (const name of await readdir(cacheFolder)) {
-    // This process holds the lock, so any draft is left over from a killed build.
+    // This process holds the lock, so any partial image was left by an interrupted build.
     if (name.startsWith("draft.")) await removeDirectory(join(cacheFolder, name));
   }
   const draft = await mkdtemp(join(cacheFolder, "draft."));

@@ -127,7 +127,7 @@ async function install(
 ): Promise<void> {
   const { size } = await stat(deb);
   const { bavail, bsize } = await statfs(cacheFolder);
-  // Packages are compressed to a third or better.
+  // Packages are compressed to a third of their size or less.
   if (bavail * bsize < size * 5) {
     throw new LabError(`${cacheFolder} has too little space to install ${basename(deb)}`, {
       hint: `free ${Math.ceil((size * 5) / 2 ** 20)} MiB there`,

@@ -35,7 +35,7 @@ export async function acquireLock(name: string, options: LockOptions): Promise<A
 /** Binds the lock's socket. Returns undefined if the name is already bound, by this process or another. */
 async function listen(name: string): Promise<Server | undefined> {
   const server = createServer((connection) => connection.destroy());
-  // A socket's name has 107 characters at most.
+  // A socket name is limited to 107 characters.
   const digest = createHash("sha256").update(name).digest("hex");
   server.listen({ path: `\0cluster-os-lab-${digest}` });
   try {

@@ -26,7 +26,7 @@ export const MEMBERSHIP_KIND = 0x02;
 export const WIRE_VERSION = 4;
 const AUDIENCE_ANYONE = 0;
 const AUDIENCE_ONE = 1;
-// kind, version, audience, cluster tag, ring key ID, sender, nonce
+// kind, version, audience, cluster tag, gossip key ID, sender, nonce
 const TAG_AT = 3;
 const RING_KEY_AT = 7;
 const SENDER_AT = 11;

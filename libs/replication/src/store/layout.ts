@@ -20,7 +20,7 @@ export type DiskStep =
   | { readonly kind: "remove"; readonly path: string };
 
 /*
- * promise                          the epoch and leader that are followed
+ * promise                          the epoch and leader that this replica follows
  * blocks/ab/abcd...                each named by the SHA-256 of its content
  * manifests/0000000003-0000000041  epoch and sequence; written only after all of its blocks
  */

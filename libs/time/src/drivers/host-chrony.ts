@@ -35,7 +35,7 @@ export class HostChrony {
     };
   }
 
-  /** Time servers that DHCP offered to systemd-networkd. Debian's hooks of other clients write chrony's own files. */
+  /** Time servers that DHCP offered to systemd-networkd. For other DHCP clients, Debian's hooks write chrony's files directly. */
   async offered(): Promise<readonly string[]> {
     const leases = await readdir(LEASES).catch(() => []);
     const texts = await Promise.all(leases.map((name) => readText(join(LEASES, name))));

@@ -5,7 +5,7 @@ import { RESOURCES, type KubeClient } from "@cluster-os/kube";
 import type { RosterEntry } from "../../view.ts";
 import { createOnce } from "../kube.ts";
 
-/** No index is left in the address plan. */
+/** The address plan has no free index. */
 export class NoIndexLeftError extends Error {
   override readonly name = "NoIndexLeftError";
 }

@@ -22,7 +22,7 @@ export interface DesiredSlurm {
   readonly settings: SlurmNodeSettings;
   /** Mesh address of the node that runs the controller; absent during an election. */
   readonly controllerAddress?: string;
-  /** Grows with every election of a controller; absent before the first. */
+  /** Increases with every controller election. Absent before the first. */
   readonly controllerEpoch?: number;
   readonly meshNetwork?: string;
   /** Whether the CRDs have the accounting fields. An older one would reject a status that contains them. */
@@ -42,7 +42,7 @@ export interface DesiredController {
   readonly tokenKey: Uint8Array;
   /** Mesh address on which slurmrestd listens; absent if it is not to run. */
   readonly restAddress?: string;
-  /** Absent where jobs are not accounted for in a database. */
+  /** Absent if there is no accounting database. */
   readonly database?: DesiredDatabase;
   /** The settings of the mail relay, which may contain a password. */
   readonly mail?: string;

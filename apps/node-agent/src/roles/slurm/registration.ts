@@ -95,7 +95,7 @@ export class RegistrationWatch {
     this.#restarts = 0;
   }
 
-  /** slurmd does not run: it registers when it starts. */
+  /** slurmd is not running. It registers when it starts. */
   stopped(): void {
     this.#forgottenSince = undefined;
     this.#isDropped = false;

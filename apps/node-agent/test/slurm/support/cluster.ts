@@ -95,7 +95,7 @@ export class Cluster implements AsyncDisposable {
     return this.until(`slurmctld on ${name}`, () => this.of(name).slurmctld !== undefined);
   }
 
-  /** Resolves when a majority has all that slurmctld has written. */
+  /** Resolves when a majority has everything that slurmctld has written. */
   async saved(name: string): Promise<void> {
     await this.of(name).agent?.state.save(AbortSignal.timeout(TIMEOUT_MS));
   }

@@ -64,7 +64,7 @@ async function startSlurmctld(): Promise<void> {
   await waitFor(responds, { what: "slurmctld", timeoutMs: 30_000, signal });
 }
 
-/** One round of node-agent. Resolves with whether there was something to do. */
+/** Runs one reconcile pass of node-agent. Resolves with whether it had work to do. */
 async function round(desired: SlurmConfig): Promise<boolean> {
   const state = pid === 0 ? "waiting" : "running";
   const observed = { ...(await observeConfiguration()), fencer: fencer({ pid, state }) };

@@ -83,7 +83,7 @@ subjects:
     name: jupyterhub-operator
     namespace: {{ .Release.Namespace }}
 ---
-# What Helm needs in the namespace jupyterhub, including the rights that the release grants to the hub.
+# What Helm needs in the namespace jupyterhub, including the permissions that the release grants to the hub.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

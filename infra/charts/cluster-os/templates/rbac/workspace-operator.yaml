@@ -1,5 +1,5 @@
 {{- $it := dict "name" "workspace-operator" "root" $ }}
-# What workspace-operator may do. admission-policies.yaml limits the names of what it creates.
+# Permissions of workspace-operator. admission-policies.yaml limits the names of what it creates.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

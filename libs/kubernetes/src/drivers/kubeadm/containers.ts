@@ -19,7 +19,7 @@ export async function runningContainers(
   return known.split("\n").filter((id) => running.has(id));
 }
 
-/** IDs of all running containers, those that only hold a pod's namespaces included. */
+/** IDs of all running containers, including those that only hold a pod's namespaces. */
 export async function runningTasks(context: Context, signal: AbortSignal): Promise<readonly string[]> {
   const tasks = await execute(context, "ctr", ["-n", "k8s.io", "tasks", "list"], signal);
   return tasks

@@ -71,7 +71,7 @@ export async function demote(context: Context, signal: AbortSignal): Promise<voi
   const labels = Object.fromEntries(LABELS_OF_SERVERS.map((label) => [label, null]));
   await patchNode(api, nodeName, { metadata: { labels } }, signal);
   await pointKubeletAtBalancer(context, meshAddress, signal);
-  // An API server that loses its etcd while it shuts down hangs until it is killed, so etcd goes last.
+  // An API server that loses its etcd while it shuts down hangs until it is killed, so etcd is stopped last.
   await stopPods(context, ["kube-apiserver", "kube-controller-manager", "kube-scheduler"], signal);
   if (member && nextLeader) await leaveEtcd(etcd, member, nextLeader, signal);
   await stopPods(context, ["etcd"], signal);

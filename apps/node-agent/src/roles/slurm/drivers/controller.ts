@@ -109,7 +109,7 @@ export async function reloadSecrets(what: string, timeouts: Timeouts, signal: Ab
   if (failed) throw new Error(`slurmctld did not load ${what}: ${stderr}`);
 }
 
-/** This node as SLURM sees it. */
+/** This node's state in SLURM. */
 export async function viewOf(
   node: string,
   timeouts: Timeouts,

@@ -26,7 +26,7 @@ export const SLURM_PATHS = {
   replica: "/var/lib/cluster-os/replicas/slurmctld",
   /** The REST API's token key, as configured in slurm.conf. */
   controllerKey: "/var/lib/slurm/jwt_hs256.key",
-  /** slurmdbd reads its configuration where slurm.conf would be. */
+  /** slurmdbd reads its configuration from the directory of the slurm.conf path. */
   database: "/var/lib/slurm/database/slurmdbd.conf",
   databaseEnvironment: "/var/lib/cluster-os/slurmdbd.env",
   /** The environment of slurmrestd's unit, with its listen address. */

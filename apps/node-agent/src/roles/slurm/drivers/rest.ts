@@ -13,7 +13,7 @@ export async function restAddress(): Promise<string | undefined> {
   return LISTEN.exec(environment)?.[1];
 }
 
-/** Does not wait until it listens: nothing here needs it. */
+/** Does not wait until slurmrestd listens, because node-agent does not use it. */
 export async function startRest(address: string, signal: AbortSignal): Promise<void> {
   // slurmrestd(8) adds this to the addresses on its command line.
   const environment = `SLURMRESTD_LISTEN=${address}:${SLURM_REST_PORT}\n`;
