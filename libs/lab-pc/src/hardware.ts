@@ -13,7 +13,7 @@ export const OVMF = {
 const PC_PROCESSOR = `${EMULATED_PROCESSOR},vendor=GenuineIntel,family=6,model=54,monitor=off,smap=off,pku=off,pks=off,mpx=off`;
 
 /** The QEMU device ID of the stick. */
-const STICK_DEVICE = "stick";
+export const STICK_DEVICE = "stick";
 
 export interface Media {
   /** A raw image that is plugged in as a USB mass storage device. */

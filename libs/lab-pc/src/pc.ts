@@ -4,7 +4,7 @@ import { stripVTControlCharacters } from "node:util";
 import { findPanic, quoteForShell, startDaemon } from "@cluster-os/lab";
 import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { OVMF, qemuCommand, type Media } from "./hardware.ts";
+import { OVMF, qemuCommand, STICK_DEVICE, type Media } from "./hardware.ts";
 import { qmp } from "./qmp.ts";
 import type { Site } from "./site.ts";
 
@@ -79,6 +79,16 @@ export class Pc {
       () => true,
       () => false,
     );
+  }
+
+  /** Pulls out the stick, if it is in. */
+  async removeStick(): Promise<void> {
+    if (!(await this.isOn())) return;
+    const devices = (await this.#qmp("qom-list", { path: "/machine/peripheral" })) as readonly {
+      name: string;
+    }[];
+    if (devices.some(({ name }) => name === STICK_DEVICE))
+      await this.#qmp("device_del", { id: STICK_DEVICE });
   }
 
   /** Records the state of the running PC's disk, as a snapshot inside the disk image. */
