@@ -260,7 +260,7 @@ describe("slurm: the role", () => {
     const world = new World(new Timeouts(10));
     const { signal } = new AbortController();
     world.controller = RUNS;
-    world.extend = async () => ({ refused: "another epoch" });
+    world.extend = async (epoch) => ({ ...fencer({ epoch }), refused: "another epoch" });
     await world.role.renew(signal);
     expect(await world.role.extendByMajority(signal)).to.equal(500);
   });
