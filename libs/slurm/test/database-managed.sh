@@ -113,7 +113,13 @@ is_stored() {
 }
 slowly is_stored
 cat "$state" >/dev/null
-slowly answers
+# slurmctld 24.11 can crash on a request that arrives while it starts again. On a node, the fencer then restarts it.
+answers_or_restarts() {
+  answers && return
+  if ! grep --quiet --no-messages --line-regexp slurmctld "$root/proc/"[0-9]*/comm; then run_slurmctld & fi
+  return 1
+}
+slowly answers_or_restarts
 slowly knows nobody
 knows nobody >"$seen/added-during-restart"
 exit 0

@@ -23,6 +23,7 @@ patiently() { for _ in $(seq 100); do if "$@" >"$seen/last" 2>&1; then return; f
 answers() { inside scontrol ping | grep -q "is UP"; }
 idle() { inside sinfo --noheader --Format=StateLong | grep -q idle; }
 take() { cp "$folder/$1"/*.conf "$root/etc/slurm/"; }
+run_slurmctld() { inside setpriv --reuid=slurm --regid=slurm --clear-groups slurmctld -D >>"$seen/slurmctld.log" 2>&1; }
 # Starts munged and slurmctld, with the configuration in $folder/first.
 begin_slurmctld() {
   mkdir -p "$root/etc/slurm" "$root/etc/munge" "$root/run/"{munge,slurmctld,slurm} "$root/var/lib/munge" "$root/var/log/munge" "$root/var/log/slurm" "$root/var/lib/slurm/"{slurmctld,slurmd}
@@ -33,7 +34,7 @@ begin_slurmctld() {
   inside chown -R slurm:slurm /var/log/slurm /var/lib/slurm /run/slurmctld
   inside setpriv --reuid=munge --regid=munge --clear-groups munged
   take first
-  inside setpriv --reuid=slurm --regid=slurm --clear-groups slurmctld -D >"$seen/slurmctld.log" 2>&1 &
+  run_slurmctld &
   patiently answers
 }
 # Starts sackd as systemd would, with the package's configuration and the keys in /etc/slurm. Nothing listens for its
