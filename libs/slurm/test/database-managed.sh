@@ -116,7 +116,7 @@ cat "$state" >/dev/null
 # slurmctld 24.11 can crash on a request that arrives while it starts again. On a node, the fencer then restarts it.
 answers_or_restarts() {
   answers && return
-  if ! grep --quiet --no-messages --line-regexp slurmctld "$root/proc/"[0-9]*/comm; then run_slurmctld & fi
+  if ! grep --quiet --no-messages ^slurmctld "$root/proc/"[0-9]*/comm; then run_slurmctld & fi
   return 1
 }
 slowly answers_or_restarts
