@@ -8,6 +8,7 @@ import { readInstallation } from "./release/installation.ts";
 let kubeconfig = "";
 
 await runOperator({
+  survivesLostLease: true,
   name: JUPYTERHUB_OPERATOR_NAME,
   connect: async (path) => {
     const connection = await (path === undefined ? connectionInCluster() : connectByKubeconfig(path));

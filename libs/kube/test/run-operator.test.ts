@@ -72,12 +72,27 @@ describe("runOperator", () => {
     }
   });
 
-  it("a leader that misses its deadline leads again in the same process, but exits if its work does not stop", async function () {
+  it("a leader that misses its deadline exits by default", async function () {
     this.timeout(90_000);
     await using fake = await FakeApiServer.start([RESOURCES.lease]);
     await using kubeconfig = await writeKubeconfig(fake);
     const args = ["--conditions=@cluster-os/source", STALLING_OPERATOR, "--kubeconfig", kubeconfig.path];
     const operator = spawn(process.execPath, args, { timeout: 80_000, killSignal: "SIGKILL" });
+    const [output, exit] = await Promise.all([text(operator.stdout), once(operator, "exit")]);
+    expect(output.match(/^(term \d|cleanup)$/gm)).to.deep.equal(["term 1"]);
+    expect(exit).to.deep.equal([1, null]);
+  });
+
+  it("a leader that misses its deadline leads again in the same process, but exits if its work does not stop", async function () {
+    this.timeout(90_000);
+    await using fake = await FakeApiServer.start([RESOURCES.lease]);
+    await using kubeconfig = await writeKubeconfig(fake);
+    const args = ["--conditions=@cluster-os/source", STALLING_OPERATOR, "--kubeconfig", kubeconfig.path];
+    const operator = spawn(process.execPath, args, {
+      env: { ...process.env, SURVIVES: "1" },
+      timeout: 80_000,
+      killSignal: "SIGKILL",
+    });
     const [output, exit] = await Promise.all([text(operator.stdout), once(operator, "exit")]);
     expect(output.match(/^(term \d|cleanup)$/gm)).to.deep.equal(["term 1", "cleanup", "term 2"]);
     expect(exit).to.deep.equal([1, null]);

@@ -37,7 +37,7 @@ export interface LeaderElectorOptions {
    * Called when the Lease was not renewed in time or has another holder. Another replica may lead after `remainingMs`,
    * which can be 0. By then the callback must have stopped all of the leader's work, or exited the process.
    */
-  readonly onLost: (error: Error, remainingMs: number) => void;
+  readonly onLost: (error: Error, remainingMs?: number) => void;
   /** The API has responded, or has delivered a renewal. While it is reachable, that happens about once per renewal. */
   readonly onAnswer?: () => void;
 }

@@ -15,6 +15,8 @@ export interface OperatorProgram {
   readonly create: (context: OperatorContext) => Manager | Promise<Manager>;
   /** Replaces the default way to connect. It gets the value of --kubeconfig. */
   readonly connect?: (kubeconfig: string | undefined) => Promise<Connection>;
+  /** After a missed renewal, campaigns again instead of exiting. Set it only if the manager's shutdown stops all work. */
+  readonly survivesLostLease?: boolean;
 }
 
 function connectTo(kubeconfig: string | undefined): Promise<Connection> {
@@ -22,7 +24,8 @@ function connectTo(kubeconfig: string | undefined): Promise<Connection> {
 }
 
 /** Runs an operator process, from argument parsing to a graceful shutdown on SIGTERM. */
-export async function runOperator({ name, create, connect = connectTo }: OperatorProgram): Promise<void> {
+export async function runOperator(program: OperatorProgram): Promise<void> {
+  const { name, create, connect = connectTo, survivesLostLease = false } = program;
   let settings: OperatorSettings | "help";
   try {
     settings = operatorSettings(name, process.argv.slice(2), process.env);
@@ -57,9 +60,9 @@ export async function runOperator({ name, create, connect = connectTo }: Operato
         ...(node !== undefined && { node }),
         listen: { port },
         patience: timeouts.scale,
-        onLost: (error, remainingMs) => {
+        onLost: (error, remainingMs = 0) => {
           // Work that is still running when another replica may lead ends with the process.
-          if (remainingMs === 0) process.exit(1);
+          if (!survivesLostLease || remainingMs === 0) process.exit(1);
           exitTimer = setTimeout(() => process.exit(1), remainingMs);
           lost.abort(error);
         },

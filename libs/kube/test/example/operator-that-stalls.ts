@@ -9,6 +9,7 @@ let terms = 0;
 /** An operator that misses its renewal deadline in each term. From the second term on, its reconcile ignores the abort. */
 await runOperator({
   name: "stalling",
+  ...(process.env["SURVIVES"] !== undefined && { survivesLostLease: true }),
   create: (context) => {
     const { clock, rng, logger } = context;
     const term = (terms += 1);
