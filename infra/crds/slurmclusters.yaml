@@ -360,6 +360,12 @@ spec:
                       minimum: 0
                       maximum: 100
                       format: int64
+                sharing:
+                  description: "Pool: jobs can use whole nodes and pods borrow from SLURM, unless `resources` sets a percentage of CPUs or memory. Jobs, SSH sessions and users' pods also get default limits. Fixed: each node is split between jobs and pods, without those limits. If absent, the current mode stays: Pool in a new cluster, Fixed in an upgraded one."
+                  type: string
+                  enum:
+                    - Pool
+                    - Fixed
                 jobConfinement:
                   description: "Whether each job is confined to the memory, cores and GPUs that it was given. Nodes then also register their CPU topology and GPU types. A change drains all nodes and applies once no job runs. If absent, the current mode stays: Enabled in a new cluster, Disabled in one upgraded from 0.1.0."
                   type: string
@@ -733,6 +739,12 @@ spec:
                       maxLength: 64
                   required:
                     - hash
+                sharing:
+                  description: The sharing mode in effect.
+                  type: string
+                  enum:
+                    - Pool
+                    - Fixed
                 jobConfinement:
                   description: Whether each job is confined to its memory, cores and GPUs.
                   type: object

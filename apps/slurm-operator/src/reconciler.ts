@@ -37,7 +37,7 @@ import {
   type Store,
 } from "@cluster-os/kube";
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
-import { ConfigurationError, renderConfig, slurmNodeOf } from "@cluster-os/slurm";
+import { ConfigurationError, renderConfig, sharingOf, slurmNodeOf } from "@cluster-os/slurm";
 import { compareText, type Clock, type Logger, type Rng, type Timeouts } from "@cluster-os/std";
 import { reconcileKeys } from "./reconcile-keys.ts";
 import { withServices, type PlannedConfig } from "./plan/config.ts";
@@ -46,6 +46,7 @@ import { planController, type ControllerAction, type ControllerObserved } from "
 import { environmentProblemOf, oldVersionsInUse } from "./plan/environments.ts";
 import { nodesWithStaleKey } from "./plan/keys.ts";
 import { nodeInfoOf, participatingNodes, type NodeInfo } from "./plan/node-info.ts";
+import { planSharing } from "./plan/sharing.ts";
 import { planStatus } from "./plan/status.ts";
 import { reconcileRestEndpoints } from "./rest-endpoints.ts";
 import { revocationsDigest } from "./revocations.ts";
@@ -187,7 +188,10 @@ export class SlurmReconciler {
       nodes: known,
       holder: this.#holder,
     });
-    const written = Object.assign({}, cluster.spec, { jobConfinement: this.#confinement.render });
+    const written = Object.assign({}, cluster.spec, {
+      jobConfinement: this.#confinement.render,
+      sharing: planSharing(spec.sharing, present, cluster.status),
+    });
     let planned: PlannedConfig;
     try {
       const rendered = renderConfig(NAME, written, known, this.#holder, this.#options.timeouts);
@@ -320,7 +324,7 @@ export class SlurmReconciler {
       isLongExpired: leaseMonitor.isLongExpired(clock.now()),
       ...("error" in planned
         ? { config: undefined, configError: planned.error }
-        : { ...planned, configError: undefined }),
+        : { ...planned, sharing: sharingOf(planned.config.files), configError: undefined }),
       keys,
       behind: this.#behind,
       confinement: this.#confinement,

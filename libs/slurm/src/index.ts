@@ -28,6 +28,7 @@ export { withMail } from "./mail.ts";
 export { ConfigurationError, hashOfFiles, renderConfig } from "./render.ts";
 export { unsavedNode, unsavedStart } from "./unsaved.ts";
 export { memoryPerCpu, shareOf, type Share } from "./share.ts";
+export { sharingOf } from "./sharing.ts";
 export { signerOf } from "./signer.ts";
 export { signToken, type TokenClaims } from "./token.ts";
 export { rejectionReasonOf, trialFiles } from "./trial.ts";

@@ -14,6 +14,7 @@ import { selectNodes, type SlurmNode } from "./nodes.ts";
 import { parametersOf } from "./parameters.ts";
 import { featuresOf, nodeSetsOf, partitionLines } from "./partitions.ts";
 import { memoryPerCpu, shareOf, type Share } from "./share.ts";
+import { isPooled } from "./sharing.ts";
 import { CGROUP_CONF, GRES_CONF, PLUGSTACK_CONF, SLURM_CONF, TOPOLOGY_CONF } from "./templates/slurm-conf.ts";
 import { switchesOf } from "./topology.ts";
 
@@ -69,6 +70,7 @@ function filesOf(
     "plugstack.conf": fill(PLUGSTACK_CONF, {}),
     "slurm.conf": fill(SLURM_CONF, {
       cluster,
+      isPooled: isPooled(spec),
       clusterName: spec.clusterName,
       alias: SLURM_CONTROLLER_ALIAS,
       auth: AUTH[spec.auth],

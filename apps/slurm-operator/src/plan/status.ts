@@ -32,6 +32,7 @@ export interface StatusObserved {
   readonly behind: readonly string[];
   readonly accounting?: AccountingMode;
   readonly confinement?: ConfinementPlan | undefined;
+  readonly sharing?: SlurmClusterStatus["sharing"];
   readonly isMpiDirect?: boolean;
   readonly nowIso: string;
 }
@@ -53,7 +54,7 @@ const result = (status: ConditionResult["status"], reason: string, message: stri
 
 /** Computes the complete status from the observed state. Preserves the conditions' transition times. */
 export function planStatus(observed: StatusObserved): SlurmClusterStatus {
-  const { before, generation, nodeInfos, lease, config, keys, nowIso } = observed;
+  const { before, generation, nodeInfos, lease, config, keys, nowIso, sharing = before?.sharing } = observed;
   const holder = nodeInfos.find(({ name }) => name === lease?.holder);
   const reported = holder?.slurm?.controller;
   const isCurrent = reported?.running === true && reported.epoch === lease?.epoch && !observed.isExpired;
@@ -81,6 +82,7 @@ export function planStatus(observed: StatusObserved): SlurmClusterStatus {
         ...(holder?.slurm?.configHash !== undefined && { appliedHash: holder.slurm.configHash }),
       },
     }),
+    ...(sharing && { sharing }),
     ...(observed.isMpiDirect === true && { mpiNetwork: planMpiNetwork(members) }),
     ...withSwitchDrains(observed.confinement, drains, members),
     conditions: conditionsOf(observed, holder, isCurrent).reduce<Condition[]>(

@@ -1,5 +1,8 @@
 /** The template of slurm.conf. Every inserted value has been validated to be a single word (see render.ts). */
 export const SLURM_CONF = `# Rendered by slurm-operator from SlurmCluster <%= cluster %>; a change here is lost.
+<% if (isPooled) { -%>
+# Sharing: Pool
+<% } -%>
 ClusterName=<%= clusterName %>
 SlurmctldHost=<%= alias %>
 SlurmUser=slurm

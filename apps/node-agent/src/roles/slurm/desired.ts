@@ -8,7 +8,7 @@ import {
   type SlurmLease,
   type SlurmNodeSettings,
 } from "@cluster-os/api";
-import { signerOf } from "@cluster-os/slurm";
+import { sharingOf, signerOf } from "@cluster-os/slurm";
 import type { Self } from "../role.ts";
 import { desiredDatabase, type DesiredDatabase } from "./database.ts";
 import { mailSettingsOf } from "./mail.ts";
@@ -20,6 +20,8 @@ export interface DesiredSlurm {
   readonly auth: SlurmClusterSpec["auth"];
   readonly keys: SlurmKeys;
   readonly settings: SlurmNodeSettings;
+  /** Whether the cluster's sharing mode is Pool. */
+  readonly isPooled?: true;
   /** Mesh address of the node that runs the controller; absent during an election. */
   readonly controllerAddress?: string;
   /** Increases with every controller election. Absent before the first. */
@@ -80,6 +82,7 @@ export function desiredSlurm(
     auth: spec.auth,
     keys,
     settings,
+    ...(sharingOf(config.files) === "Pool" && { isPooled: true }),
     ...(address !== undefined && { controllerAddress: address }),
     ...(lease && { controllerEpoch: lease.epoch }),
     ...(self.meshNetwork !== undefined && { meshNetwork: self.meshNetwork }),

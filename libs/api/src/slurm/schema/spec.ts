@@ -105,6 +105,12 @@ export const SlurmClusterSpecSchema = withRules(
     resources: Resources.prefault(Resources.parse({})).describe(
       "Share of each node that jobs may use. Pods get the rest.",
     ),
+    sharing: z
+      .enum(["Pool", "Fixed"])
+      .optional()
+      .describe(
+        "Pool: jobs can use whole nodes and pods borrow from SLURM, unless `resources` sets a percentage of CPUs or memory. Jobs, SSH sessions and users' pods also get default limits. Fixed: each node is split between jobs and pods, without those limits. If absent, the current mode stays: Pool in a new cluster, Fixed in an upgraded one.",
+      ),
     jobConfinement: z
       .enum(["Enabled", "Disabled"])
       .optional()

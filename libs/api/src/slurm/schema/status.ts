@@ -111,6 +111,7 @@ export const SlurmClusterStatusSchema = z
       })
       .optional()
       .describe("State of the SLURM configuration."),
+    sharing: z.enum(["Pool", "Fixed"]).optional().describe("The sharing mode in effect."),
     jobConfinement: z
       .object({
         mode: z.enum(["Enabled", "Disabled"]).describe("The mode in effect."),

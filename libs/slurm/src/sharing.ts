@@ -1,0 +1,11 @@
+import type { SlurmClusterSpec, SlurmConfig } from "@cluster-os/api";
+
+/** slurm-operator fills in the mode before it renders a spec. */
+export function isPooled({ sharing }: Pick<SlurmClusterSpec, "sharing">): boolean {
+  return sharing === "Pool";
+}
+
+/** The sharing mode of a rendered configuration. */
+export function sharingOf(files: SlurmConfig["files"]): NonNullable<SlurmClusterSpec["sharing"]> {
+  return /^# Sharing: Pool$/m.test(files["slurm.conf"] ?? "") ? "Pool" : "Fixed";
+}
