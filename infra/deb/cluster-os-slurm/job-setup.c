@@ -8,18 +8,22 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <limits.h>
+#include <signal.h>
 #include <spawn.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 /* The part of SLURM's plugin interface that is used here, so that the build host needs no SLURM headers. */
 typedef struct spank_handle *spank_t;
-enum { S_JOB_UID = 0, S_JOB_GID = 1, S_JOB_ID = 2 };
+enum { S_JOB_UID = 0, S_JOB_GID = 1, S_JOB_ID = 2, S_JOB_STEPID = 3 };
+#define SLURM_BATCH_SCRIPT 0xfffffffb
 enum { ESPANK_SUCCESS = 0, ESPANK_NOSPACE = 3005 };
 int spank_remote(spank_t spank);
 int spank_get_item(spank_t spank, int item, ...);
@@ -27,6 +31,7 @@ int spank_getenv(spank_t spank, const char *name, char *value, int size);
 int spank_setenv(spank_t spank, const char *name, const char *value, int overwrite);
 void slurm_error(const char *format, ...);
 int slurm_spank_init(spank_t spank, int argc, char **argv);
+int slurm_spank_task_init_privileged(spank_t spank, int argc, char **argv);
 int slurm_spank_job_epilog(spank_t spank, int argc, char **argv);
 
 const char plugin_name[] = "cluster-os-job-setup";
@@ -34,6 +39,10 @@ const char plugin_type[] = "spank";
 /* SLURM loads only plugins of its own release: 24.11. */
 const unsigned int plugin_version = 24 << 16 | 11 << 8;
 const unsigned int spank_plugin_version = 1;
+
+/* Exists while pods use memory that they have borrowed from SLURM. */
+#define LENT_FILE "/var/lib/slurm-pool/lent"
+#define AWAIT_MEMORY "/usr/lib/cluster-os/libexec/slurm-await-memory"
 
 struct job {
   uid_t uid;
@@ -92,6 +101,48 @@ int slurm_spank_init(spank_t spank, int argc, char **argv) {
   if (!keeps_tmpdir(spank, argv[0], &job)) spank_setenv(spank, "TMPDIR", exists ? job.directory : "/tmp", 1);
   /* SLURM numbers GPUs by PCI address, and CUDA by speed unless told otherwise. */
   spank_setenv(spank, "CUDA_DEVICE_ORDER", "PCI_BUS_ID", 0);
+  return 0;
+}
+
+/* Until it executes the user's program, a task has slurmstepd's signal handling, with which it would survive scancel. */
+static void restore_termination(void) {
+  const int numbers[] = {SIGINT, SIGTERM};
+  sigset_t set;
+  sigemptyset(&set);
+  for (size_t index = 0; index < sizeof numbers / sizeof *numbers; index++) {
+    signal(numbers[index], SIG_DFL);
+    sigaddset(&set, numbers[index]);
+  }
+  sigprocmask(SIG_UNBLOCK, &set, NULL);
+}
+
+/* Waits until the job fits beside the node's pods. Returns false if the task must not start. */
+static bool await_memory(spank_t spank) {
+  uint32_t id, step;
+  char job[16];
+  if (access(LENT_FILE, F_OK) != 0 || spank_get_item(spank, S_JOB_ID, &id) != ESPANK_SUCCESS) return true;
+  bool is_batch = spank_get_item(spank, S_JOB_STEPID, &step) == ESPANK_SUCCESS && step == SLURM_BATCH_SCRIPT;
+  snprintf(job, sizeof job, "%u", id);
+  restore_termination();
+  pid_t task = getpid(), child = _Fork();
+  if (child < 0) return false;
+  if (child == 0) {
+    /* SLURM may not track the task yet, and would then miss this child when it kills the job. */
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != task || chdir("/") != 0) _exit(EX_TEMPFAIL);
+    closefrom(STDERR_FILENO + 1);
+    execle(AWAIT_MEMORY, AWAIT_MEMORY, job, is_batch ? "batch" : "step", NULL, (char *const[]){"PATH=/usr/bin:/bin", NULL});
+    _exit(EX_UNAVAILABLE);
+  }
+  int status;
+  while (waitpid(child, &status, 0) < 0) {
+    if (errno != EINTR) return false;
+  }
+  return WIFEXITED(status) && WEXITSTATUS(status) != EX_TEMPFAIL;
+}
+
+int slurm_spank_task_init_privileged(spank_t spank, int argc, char **argv) {
+  (void)argc, (void)argv;
+  if (!await_memory(spank)) _exit(1);
   return 0;
 }
 
