@@ -6,8 +6,13 @@ const PROTOCOL_VERSION = 42 << 8;
 /** The trackable resources that every cluster has, in the order of their IDs. */
 const BUILT_IN_TRES = ["cpu", "mem", "energy", "node", "billing", "fs/disk", "vmem", "pages"];
 
-/** The message types of the cached lists: users, resources, QOS, workload keys and associations. slurmctld queries a missing list for each job. */
-const LISTS = [1406, 1477, 1447, 1452, 1404];
+/** The message types of the cached lists: users, resources, QOS and workload keys. slurmctld queries a missing list for each job. */
+const LISTS = [1406, 1477, 1447, 1452];
+const ASSOCIATIONS = 1404;
+
+const HEADER = Buffer.concat([uint16(PROTOCOL_VERSION), Buffer.alloc(8)]);
+const NO_LIST = uint32(0xff_ff_ff_fe);
+const UNLIMITED = uint32(0xff_ff_ff_ff);
 
 /** slurmctld exits unless its cluster ID, from 2 to 4095, is the database's. Both get this one, so neither has to ask the other. */
 export function managedClusterId(clusterName: string): number {
@@ -19,20 +24,49 @@ export function managedClusterId(clusterName: string): number {
  * job. The format is that of dump_assoc_mgr_state: a version and a time, then the lists.
  */
 export function emptyAccountingCache(): Readonly<Record<string, Uint8Array>> {
-  const header = Buffer.concat([uint16(PROTOCOL_VERSION), Buffer.alloc(8)]);
-  const records = BUILT_IN_TRES.flatMap((tres, index) => {
+  const records = BUILT_IN_TRES.map((tres, index) => {
     const [type, name] = tres.split("/");
     const usageAndCount = Buffer.alloc(16);
-    return [usageAndCount, uint32(index + 1), text(name), text(type)];
+    return Buffer.concat([usageAndCount, uint32(index + 1), text(name), text(type)]);
   });
-  const returnCode = uint32(0);
-  return {
-    assoc_mgr_state: Buffer.concat([
-      header,
-      ...LISTS.flatMap((type) => [uint16(type), uint32(0), returnCode]),
-    ]),
-    last_tres: Buffer.concat([header, uint32(BUILT_IN_TRES.length), ...records, returnCode]),
+  return { assoc_mgr_state: cacheOf([]), last_tres: Buffer.concat([HEADER, list(records)]) };
+}
+
+/** assoc_mgr_state with the two associations of a new database: the account root, and the user root in it. */
+export function rootAccountCache(): Uint8Array {
+  return cacheOf([rootAssociation(1, 0, "/"), rootAssociation(2, 1, "/0-root/", "root")]);
+}
+
+/** Returns whether assoc_mgr_state has the root account. Without a database, slurmctld saves no names in it. */
+export function hasRootAccount(cache: Uint8Array): boolean {
+  return Buffer.from(cache).includes(text("root"));
+}
+
+function cacheOf(associations: readonly Buffer[]): Buffer {
+  const empty = LISTS.flatMap((type) => [uint16(type), list([])]);
+  return Buffer.concat([HEADER, ...empty, uint16(ASSOCIATIONS), list(associations)]);
+}
+
+/** The fields are in the order of slurmdb_pack_assoc_rec. */
+function rootAssociation(id: number, parent: number, lineage: string, user?: string): Buffer {
+  const [none, zero] = [text(undefined), uint32(0)];
+  const fields = {
+    usage: [NO_LIST],
+    accountClusterAndComment: [text("root"), none, none],
+    defaultQosFlagsAndShares: [zero, zero, uint32(1)],
+    groupLimits: [none, none, none, ...Array<Buffer>(4).fill(UNLIMITED)],
+    idDefaultAndLineage: [uint32(id), uint16(0), text(lineage)],
+    jobLimits: [none, none, none, none, ...Array<Buffer>(5).fill(UNLIMITED)],
+    parent: [none, uint32(parent)],
+    partitionPriorityAndQos: [none, zero, NO_LIST],
+    user: [zero, text(user)],
   };
+  return Buffer.concat(Object.values(fields).flat());
+}
+
+function list(records: readonly Buffer[]): Buffer {
+  const returnCode = uint32(0);
+  return Buffer.concat([uint32(records.length), ...records, returnCode]);
 }
 
 function uint16(value: number): Buffer {

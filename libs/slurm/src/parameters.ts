@@ -16,6 +16,7 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   PropagateResourceLimitsExcept: "MEMLOCK",
   ReturnToService: "2",
   SchedulerParameters: "batch_sched_delay=0,sched_min_interval=0,bf_interval=1",
+  ScronParameters: "enable",
   SelectType: "select/cons_tres",
   SelectTypeParameters: "CR_CPU_Memory",
   SlurmctldDebug: "info",

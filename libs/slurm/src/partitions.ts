@@ -22,6 +22,13 @@ export function featuresOf(
     .toSorted(compareText);
 }
 
+export function partitionsOf(
+  node: SlurmNode,
+  { partitions }: Pick<SlurmClusterSpec, "partitions">,
+): readonly Partition[] {
+  return partitions.filter((partition) => isIn(node, partition));
+}
+
 function isIn(node: SlurmNode, { nodes, nodeLabels }: Partition): boolean {
   return nodes?.includes(node.name) ?? selectNodes([node], nodeLabels).length > 0;
 }
@@ -32,11 +39,26 @@ export function nodeSetsOf(partitions: readonly Partition[]): readonly { name: s
     .map((partition) => ({ name: `nodes_of_${partition.name}`, feature: featureOf(partition) }));
 }
 
+const DEFAULT_TIME = "1-00:00:00";
+
+/** Converts SLURM's formats: minutes, minutes:seconds, hours:minutes:seconds and days-hours[:minutes[:seconds]]. */
+function secondsOf(time: string): number {
+  const fields = time.split(/[-:]/).map(Number);
+  const units = [86_400, 3600, 60, 1].slice(time.includes("-") ? 0 : fields.length === 3 ? 1 : 2);
+  return fields.reduce((sum, field, index) => sum + field * (units[index] ?? 0), 0);
+}
+
+/** Without a default, SLURM gives a job the partition's maximum. */
+function pooledDefaultTime({ maxTime }: Partition): string | undefined {
+  return maxTime === "UNLIMITED" || secondsOf(maxTime) > secondsOf(DEFAULT_TIME) ? DEFAULT_TIME : undefined;
+}
+
 /** Returns the partition lines of slurm.conf, in spec order. The first partition is the default unless one is marked. */
-export function partitionLines(partitions: readonly Partition[]): readonly string[] {
+export function partitionLines(partitions: readonly Partition[], isPooled: boolean): readonly string[] {
   const isMarked = partitions.some((partition) => partition.default);
   return partitions.map((partition, index) => {
-    const { name, maxTime, defaultTime, maxNodes, priorityTier, exclusive, state } = partition;
+    const { name, maxTime, maxNodes, priorityTier, exclusive, state } = partition;
+    const defaultTime = partition.defaultTime ?? (isPooled ? pooledDefaultTime(partition) : undefined);
     const isDefault = isMarked ? partition.default : index === 0;
     return [
       `PartitionName=${name}`,

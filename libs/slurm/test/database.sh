@@ -31,7 +31,7 @@ start
 patiently answers
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
 patiently idle
-cp "$folder/conf"/*.conf "$root/etc/slurm/"
+cp "$folder/conf"/* "$root/etc/slurm/"
 has_database() { inside sacctmgr --noheader --parsable2 show cluster; }
 patiently has_database
 rm -f "$root/var/lib/slurm/slurmctld/clustername"

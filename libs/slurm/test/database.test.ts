@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SlurmClusterSpecSchema } from "@cluster-os/api";
-import { renderConfig, renderDatabaseConfig, renderJwks } from "@cluster-os/slurm";
+import { renderConfig, renderDatabaseConfig, renderJwks, withPriorities } from "@cluster-os/slurm";
 import { expect } from "chai";
 import { execa } from "execa";
 import { findTree } from "./tree.ts";
@@ -45,10 +45,10 @@ describe("the real slurmdbd", function () {
       }
       const directory = await mkdtemp(join(tmpdir(), "slurmdbd-"));
       directories.push(directory);
-      const spec = SlurmClusterSpecSchema.parse({ auth, database: { host: "slurmctl" } });
+      const spec = SlurmClusterSpecSchema.parse({ auth, sharing: "Pool", database: { host: "slurmctl" } });
       for (const [name, desired] of Object.entries({ plain: { auth }, conf: spec })) {
         await mkdir(join(directory, name));
-        for (const [file, text] of Object.entries(renderConfig("default", desired, []).files))
+        for (const [file, text] of Object.entries(withPriorities(renderConfig("default", desired, [])).files))
           await writeFile(join(directory, name, file), text);
       }
       const conf = renderDatabaseConfig(auth, spec.database ?? expect.fail("no database"), LOGIN);

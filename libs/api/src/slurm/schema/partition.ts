@@ -68,7 +68,9 @@ export const Partition = withRules(
       .describe("Maximum time limit that a job may request."),
     defaultTime: patternString(SLURM_TIME, 16, TIME_MESSAGE)
       .optional()
-      .describe("Time limit of a job that requests none. Defaults to `maxTime`."),
+      .describe(
+        "Time limit of a job that requests none. Defaults to `maxTime`, but to at most one day with `sharing: Pool`.",
+      ),
     maxNodes: z.int().min(1).max(65_533).optional().describe("Maximum number of nodes per job."),
     priorityTier: z
       .int()

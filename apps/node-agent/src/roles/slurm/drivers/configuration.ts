@@ -13,9 +13,11 @@ import { describeError, type Timeouts } from "@cluster-os/std";
 import { readFileIfExists, waitFor, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { reloadResult, UNKNOWN, type ConfigFiles, type ConfigObserved } from "../configuration.ts";
 import { signerEnvironment, daemonEnvironment, type Signer } from "../files.ts";
+import { protectAccountingCache, releaseAccountingCache } from "./accounting-cache.ts";
 import { prepareForDatabase, seedAccountingState } from "./database.ts";
 import { readHash, readTexts, SLURM_PATHS, writeHash, writeTexts } from "./files.ts";
 import { scontrol, slurmctldStatus } from "./programs.ts";
+import { recountJobs } from "./user-limits.ts";
 
 /** Runs an isolated slurmctld. The script documents its exit codes. */
 const TRIAL_PROGRAM = "/usr/lib/cluster-os/libexec/try-slurmctld";
@@ -83,9 +85,14 @@ export async function installAndReload(
   signal: AbortSignal,
 ): Promise<"taken" | "ended" | "down"> {
   const pid = (await slurmctldStatus(timeouts, signal))?.pid ?? 0;
-  if (pid !== 0) await writeHash(SLURM_PATHS.controller, UNKNOWN);
+  if (pid !== 0) {
+    await writeHash(SLURM_PATHS.controller, UNKNOWN);
+    await protectAccountingCache(files);
+  }
   await install(files);
   const outcome = pid === 0 ? "down" : (await reloadSlurmctld(pid, timeouts, signal)) ? "taken" : "ended";
+  await releaseAccountingCache();
+  if (outcome === "taken") await recountJobs(files, timeouts, signal);
   await writeHash(SLURM_PATHS.controller, hash);
   return outcome;
 }

@@ -19,6 +19,7 @@ import {
   type DatabaseSetting,
 } from "../database.ts";
 import { daemonEnvironment, signerEnvironment } from "../files.ts";
+import { seedRootAccount } from "./accounting-cache.ts";
 import { readSecret, readTexts, SLURM_PATHS, writeSecret, writeTexts } from "./files.ts";
 import { attempt, UNIT_TIMEOUT_MS } from "./programs.ts";
 
@@ -65,10 +66,15 @@ export async function reloadDatabaseKeys(timeouts: Timeouts, signal: AbortSignal
     });
 }
 
-/** Completes slurmctld's state, so that it can load these files (by default, the installed ones) while the managed database is down. */
+/** Completes slurmctld's state, so that it can load these files (by default, the installed ones) while the database is down. */
 export async function seedAccountingState(files?: ConfigFiles["files"]): Promise<void> {
-  const cluster = managedClusterOf(files ?? (await readTexts(SLURM_PATHS.controller)));
-  if (cluster === undefined) return;
+  const loaded = files ?? (await readTexts(SLURM_PATHS.controller));
+  const cluster = managedClusterOf(loaded);
+  if (cluster !== undefined) await seedManagedState(cluster);
+  await seedRootAccount(loaded);
+}
+
+async function seedManagedState(cluster: string): Promise<void> {
   const identity = `${cluster}|${managedClusterId(cluster)}`;
   if ((await readFileIfExists(SLURM_PATHS.clusterName))?.toString("utf8") !== identity)
     await writeSecret(SLURM_PATHS.clusterName, utf8(identity), "slurm", 0o600);
