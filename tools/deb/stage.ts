@@ -6,6 +6,7 @@ import { HOST_PROGRAMS } from "./bundle.ts";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
 import { K3S_VERSION } from "../k3s/program.ts";
 import { renderManifests } from "./chart.ts";
+import { compileReservePorts } from "./compile.ts";
 import { stageCompletions } from "./completion.ts";
 import { stageNetworkDefaults } from "./network-defaults.ts";
 import { entryOf, packagesOfKind, type PackageName } from "./packages.ts";
@@ -40,6 +41,7 @@ export async function stageClusterOs(root: string, bundled: Bundled, version: st
   await write(join(root, LIB, "package.json"), '{ "type": "module" }\n', 0o644);
   await install(await parts.nodeRuntime(), join(root, LIB, "bin/node"), 0o755);
   await install(await parts.wireguardGo(), join(root, LIB, "bin/wireguard-go"), 0o755);
+  await compileReservePorts(join(root, LIB, "bin/reserve-ports"));
   await install(await parts.nodeWireguard(), join(root, LIB, "native/netlink.node"), 0o644);
   await install(join(REPOSITORY, "infra/deb/cluster-os/cluster-os"), join(root, "usr/bin/cluster-os"), 0o755);
   // kubectl finds plugins by name; an underscore stands for a hyphen: kubectl cluster-os.

@@ -45,10 +45,18 @@ done
 exit "$status"
 `;
 
-/** enter CGROUPS COMMAND...: joins the cgroups that the file CGROUPS lists, one per line, and execs COMMAND. */
+/**
+ * enter CGROUPS nsenter --target=PID ...: joins the cgroups that the file CGROUPS lists, one per line, and execs the command. On
+ * a version 1 host it also joins PID's unified cgroup, so that the machine's BPF programs apply.
+ */
 export const ENTER_SCRIPT = `#!/bin/sh
 set -eu
 while read -r cgroup; do echo 0 >"$cgroup/cgroup.procs"; done <"$1"
+if [ -s "$1" ] && [ -d /sys/fs/cgroup/unified ]; then
+  while IFS=: read -r hierarchy _ path; do
+    [ "$hierarchy" != 0 ] || echo 0 >"/sys/fs/cgroup/unified$path/cgroup.procs"
+  done <"/proc/\${3#--target=}/cgroup"
+fi
 shift
 exec "$@"
 `;

@@ -1,0 +1,14 @@
+import { chmod, mkdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { execa } from "execa";
+import { REPOSITORY } from "./args.ts";
+
+export const C_FLAGS: readonly string[] = ["-std=c11", "-O2", "-Wall", "-Wextra", "-Werror", "-s"];
+
+export async function compileReservePorts(file: string): Promise<void> {
+  await mkdir(dirname(file), { recursive: true });
+  await execa("gcc", [...C_FLAGS, "-o", file, "reserve-ports.c"], {
+    cwd: join(REPOSITORY, "infra/deb/cluster-os"),
+  });
+  await chmod(file, 0o755);
+}
