@@ -2,6 +2,7 @@ import { chmod, copyFile, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { execa } from "execa";
 import { REPOSITORY } from "./args.ts";
+import { C_FLAGS } from "./compile.ts";
 
 const SOURCES = join(REPOSITORY, "infra/deb/cluster-os-slurm");
 const PROGRAM = join(SOURCES, "network-defaults");
@@ -19,7 +20,7 @@ export async function stageNetworkDefaults(root: string): Promise<void> {
   await install("usr/lib/cluster-os/libexec/network-defaults", 0o755, copyOf("network-defaults"));
   await install("usr/lib/cluster-os/plugstack-network.conf", 0o644, copyOf("plugstack.conf"));
   await install("usr/lib/cluster-os/spank/task-environment.so", 0o644, compiled("task-environment.c"));
-  await install("usr/lib/cluster-os/spank/job-setup.so", 0o644, compiled("job-setup.c"));
+  await install("usr/lib/cluster-os/spank/job-setup.so", 0o644, compiled("job-setup.c", "private-tmp.c"));
   await install("usr/lib/cluster-os/plugstack-jobs.conf", 0o644, copyOf("plugstack-jobs.conf"));
   await install("usr/lib/cluster-os/libexec/wait-for-homes", 0o755, copyOf("wait-for-homes"));
   await install("etc/profile.d/cluster-os-network.sh", 0o644, copyOf("profile.sh"));
@@ -28,9 +29,9 @@ export async function stageNetworkDefaults(root: string): Promise<void> {
   );
 }
 
-function compiled(source: string): (file: string) => Promise<unknown> {
-  const flags = ["-std=c11", "-O2", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC", "-s"];
-  return (file) => execa("gcc", [...flags, "-o", file, source], { cwd: SOURCES });
+function compiled(...sources: readonly string[]): (file: string) => Promise<unknown> {
+  const flags = [...C_FLAGS, "-shared", "-fPIC"];
+  return (file) => execa("gcc", [...flags, "-o", file, ...sources], { cwd: SOURCES });
 }
 
 /** A command that is run through SSH reads no profile, so sshd sets the defaults. A login shell then refines them. */

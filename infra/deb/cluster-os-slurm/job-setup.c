@@ -3,10 +3,13 @@
  * a program. Before a step opens any file, the plugin waits for the program and points TMPDIR at a private directory of the
  * job. It removes that directory when the job ends. A failure never fails the job or drains the node.
  *
+ * With `sharing: Pool`, a job also gets its own /tmp, /var/tmp and /dev/shm, and waits for memory that pods still use.
+ *
  * Prolog and Epilog belong to the site, and would drain a node that lacks the script, such as one that has not been upgraded yet.
  */
 #define _GNU_SOURCE
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <spawn.h>
@@ -18,7 +21,10 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <sysexits.h>
+#include <time.h>
 #include <unistd.h>
+
+#include "private-tmp.h"
 
 /* The part of SLURM's plugin interface that is used here, so that the build host needs no SLURM headers. */
 typedef struct spank_handle *spank_t;
@@ -40,12 +46,14 @@ const char plugin_type[] = "spank";
 const unsigned int plugin_version = 24 << 16 | 11 << 8;
 const unsigned int spank_plugin_version = 1;
 
+#define SHARING_FILE "/var/lib/cluster-os/slurm-sharing"
 /* Exists while pods use memory that they have borrowed from SLURM. */
 #define LENT_FILE "/var/lib/slurm-pool/lent"
 #define AWAIT_MEMORY "/usr/lib/cluster-os/libexec/slurm-await-memory"
 
 struct job {
   uid_t uid;
+  char name[32];
   char directory[PATH_MAX];
 };
 
@@ -54,7 +62,8 @@ static bool read_job(spank_t spank, const char *base, struct job *job) {
   uint32_t id;
   if (spank_get_item(spank, S_JOB_ID, &id) != ESPANK_SUCCESS) return false;
   if (spank_get_item(spank, S_JOB_UID, &job->uid) != ESPANK_SUCCESS) return false;
-  return snprintf(job->directory, sizeof job->directory, "%s/%u.%u", base, id, job->uid) < (int)sizeof job->directory;
+  snprintf(job->name, sizeof job->name, "%u.%u", id, job->uid);
+  return snprintf(job->directory, sizeof job->directory, "%s/%s", base, job->name) < (int)sizeof job->directory;
 }
 
 /* Runs a program to its end, with nothing of the job's environment. */
@@ -101,6 +110,8 @@ int slurm_spank_init(spank_t spank, int argc, char **argv) {
   if (!keeps_tmpdir(spank, argv[0], &job)) spank_setenv(spank, "TMPDIR", exists ? job.directory : "/tmp", 1);
   /* SLURM numbers GPUs by PCI address, and CUDA by speed unless told otherwise. */
   spank_setenv(spank, "CUDA_DEVICE_ORDER", "PCI_BUS_ID", 0);
+  /* After the job's first step, a working directory or an output file may be in the job's own /tmp. */
+  enter_private_tmp(job.name, job.uid, "");
   return 0;
 }
 
@@ -140,9 +151,43 @@ static bool await_memory(spank_t spank) {
   return WIFEXITED(status) && WEXITSTATUS(status) != EX_TEMPFAIL;
 }
 
+/* A job that started before the switch to Pool already has files in the node's /tmp, which its later steps must share. */
+static bool started_in_pool(const struct job *job) {
+  char mode[4];
+  struct stat switched;
+  struct statx started;
+  int file = open(SHARING_FILE, O_RDONLY | O_CLOEXEC);
+  if (file < 0) return false;
+  bool is_pooled = read(file, mode, sizeof mode) == sizeof mode && memcmp(mode, "Pool", sizeof mode) == 0 && fstat(file, &switched) == 0;
+  close(file);
+  if (!is_pooled) return false;
+  if (statx(AT_FDCWD, job->directory, 0, STATX_BTIME, &started) != 0 || !(started.stx_mask & STATX_BTIME)) return true;
+  /* A switch in the future means that the clock was set back. */
+  return started.stx_btime.tv_sec >= switched.st_mtime || switched.st_mtime > time(NULL);
+}
+
+/* By now slurmstepd has opened the output files and entered the working directory, both among the node's files. */
+static void make_tmp_private(spank_t spank, const struct job *job) {
+  char working[PATH_MAX], submitted[PATH_MAX];
+  if (getcwd(working, sizeof working) == NULL) working[0] = '\0';
+  if (spank_getenv(spank, "SLURM_SUBMIT_DIR", submitted, sizeof submitted) != ESPANK_SUCCESS) submitted[0] = '\0';
+  if (started_in_pool(job)) create_private_tmp(job->name, working, submitted);
+  enter_private_tmp(job->name, job->uid, working);
+}
+
+/* With cgroup v1, each of the jobs' threads would otherwise weigh as much as a daemon. slurm-sessions creates the group. */
+static void join_cpu_group(void) {
+  int file = open("/sys/fs/cgroup/cpu/slurm-jobs/cgroup.procs", O_WRONLY | O_CLOEXEC);
+  if (file < 0) return;
+  if (write(file, "0", 1) < 0) slurm_error("cannot join the jobs' CPU group: %s. The job runs outside it.", strerror(errno));
+  close(file);
+}
+
 int slurm_spank_task_init_privileged(spank_t spank, int argc, char **argv) {
-  (void)argc, (void)argv;
+  struct job job;
   if (!await_memory(spank)) _exit(1);
+  if (argc >= 1 && read_job(spank, argv[0], &job)) make_tmp_private(spank, &job);
+  join_cpu_group();
   return 0;
 }
 
@@ -160,12 +205,17 @@ static void remove_batch_script(spank_t spank) {
   rmdir(path);
 }
 
+static void remove_tree(char *path) {
+  if (remove(path) == 0 || errno == ENOENT) return;
+  /* rm follows no symbolic link, even one that replaces a directory while it runs. */
+  run((char *const[]){"/bin/rm", "--recursive", "--force", "--one-file-system", "--", path, NULL});
+}
+
 int slurm_spank_job_epilog(spank_t spank, int argc, char **argv) {
   struct job job;
   remove_batch_script(spank);
   if (argc < 1 || !read_job(spank, argv[0], &job)) return 0;
-  if (rmdir(job.directory) == 0 || errno == ENOENT) return 0;
-  /* rm follows no symbolic link, even one that replaces a directory while it runs. */
-  run((char *const[]){"/bin/rm", "--recursive", "--force", "--one-file-system", "--", job.directory, NULL});
+  remove_private_tmp(job.name, remove_tree);
+  remove_tree(job.directory);
   return 0;
 }
