@@ -448,6 +448,73 @@ spec:
                           maxLength: 256
                       required:
                         - states
+                    pool:
+                      description: What pods have borrowed from SLURM. Absent if the node has a fixed split.
+                      type: object
+                      properties:
+                        cpus:
+                          type: integer
+                          minimum: 1
+                          description: CPUs that jobs and loans can have.
+                          format: int64
+                        memoryMib:
+                          type: integer
+                          minimum: 1
+                          description: Memory that jobs and loans can have, in MiB.
+                          format: int64
+                        allowanceMib:
+                          type: integer
+                          minimum: 0
+                          description: Memory that pods can request without a loan, in MiB.
+                          format: int64
+                        free:
+                          description: What neither jobs nor loans hold. Absent while SLURM cannot lend on this node.
+                          type: object
+                          properties:
+                            cpus:
+                              type: integer
+                              minimum: 0
+                              description: Free CPUs.
+                              format: int64
+                            memoryMib:
+                              type: integer
+                              minimum: 0
+                              description: Free memory, in MiB.
+                              format: int64
+                          required:
+                            - cpus
+                            - memoryMib
+                        loans:
+                          maxItems: 256
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              id:
+                                type: string
+                                maxLength: 64
+                                description: ID of the loan in the node's placeholder pod.
+                              granted:
+                                type: boolean
+                                description: Whether pods may use it. A granted loan is never withdrawn.
+                              job:
+                                description: The SLURM job that holds it or waits for it.
+                                type: integer
+                                minimum: 1
+                                format: int64
+                              reason:
+                                description: Why it is not granted yet.
+                                type: string
+                                maxLength: 256
+                            required:
+                              - id
+                              - granted
+                          description: The loans of this node's pods.
+                      required:
+                        - cpus
+                        - memoryMib
+                        - allowanceMib
+                        - loans
                     accounting:
                       description: Whether slurmdbd serves the managed accounting database on this node.
                       type: string

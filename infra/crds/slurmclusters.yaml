@@ -160,7 +160,7 @@ spec:
                           - rule: self.matches(r"^(UNLIMITED|[0-9]{1,7}|[0-9]{1,5}:[0-5][0-9](:[0-5][0-9])?|[0-9]{1,4}-[0-9]{1,2}(:[0-5][0-9]){0,2})$")
                             message: a time must be UNLIMITED, minutes (90), hours:minutes:seconds (1:30:00) or days-hours (2-12)
                       defaultTime:
-                        description: Time limit of a job that requests none. Defaults to `maxTime`.
+                        description: "Time limit of a job that requests none. Defaults to `maxTime`, but to at most one day with `sharing: Pool`."
                         type: string
                         minLength: 1
                         maxLength: 16
@@ -335,6 +335,46 @@ spec:
                     required:
                       - name
                       - uid
+                userLimits:
+                  description: Limits on what single users run at once. Further jobs wait with the reason `Licenses`, and a job that exceeds a limit alone is rejected. They need no accounting.
+                  maxItems: 256
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 31
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^[a-z][a-z0-9_-]{0,30}$")
+                            message: a user name must start with a lowercase letter and have up to 31 lowercase letters, digits, _ and -
+                          - rule: "!(self in [\"root\",\"daemon\",\"bin\",\"sys\",\"sync\",\"games\",\"man\",\"lp\",\"mail\",\"news\",\"uucp\",\"proxy\",\"www-data\",\"backup\",\"list\",\"irc\",\"nobody\",\"adm\",\"audio\",\"cdrom\",\"dialout\",\"dip\",\"disk\",\"fax\",\"floppy\",\"kmem\",\"nogroup\",\"operator\",\"plugdev\",\"sasl\",\"shadow\",\"src\",\"staff\",\"sudo\",\"tape\",\"tty\",\"users\",\"utmp\",\"video\",\"voice\",\"messagebus\",\"sshd\",\"slurm\",\"munge\",\"etcd\",\"haproxy\",\"chrony\",\"rdma\",\"cluster-os\",\"cluster-os-users\"]) && !self.startsWith('systemd-')"
+                            message: this name is reserved for a system user; choose another name
+                        description: Login name of the user.
+                      cpus:
+                        description: Maximum number of CPUs that the user's running jobs request in total.
+                        type: integer
+                        minimum: 0
+                        maximum: 1000000
+                        format: int64
+                      gpus:
+                        description: Maximum number of GPUs that the user's running jobs request in total.
+                        type: integer
+                        minimum: 0
+                        maximum: 1000000
+                        format: int64
+                      jobs:
+                        description: Maximum number of running jobs. Each task of an array is a job.
+                        type: integer
+                        minimum: 0
+                        maximum: 1000000
+                        format: int64
+                    required:
+                      - name
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
                 resources:
                   description: Share of each node that jobs may use. Pods get the rest.
                   default:
@@ -342,13 +382,13 @@ spec:
                   type: object
                   properties:
                     cpuPercent:
-                      description: Percentage of a node's logical CPUs that jobs may use. Jobs get at least one CPU, and on a node with two or more, pods keep at least one. If absent, jobs get up to 75% of what the system, the control plane and storage leave.
+                      description: Percentage of a node's logical CPUs that jobs may use. Jobs get at least one CPU, and on a node with two or more, pods keep at least one. If absent, `sharing` decides; a fixed split gives jobs up to 75% of what the system, the control plane and storage leave.
                       type: integer
                       minimum: 1
                       maximum: 100
                       format: int64
                     memoryPercent:
-                      description: "Percentage of a node's memory that jobs may use. Pods and the system keep the rest: at least 2 GiB, or three quarters on a small node. If absent, jobs get 50% to 75% of what the system, the control plane and storage leave."
+                      description: "Percentage of a node's memory that jobs may use. Pods and the system keep the rest: at least 2 GiB, or three quarters on a small node. If absent, `sharing` decides; a fixed split gives jobs 50% to 75% of what the system, the control plane and storage leave."
                       type: integer
                       minimum: 1
                       maximum: 95

@@ -130,9 +130,18 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
     keepAccess,
     firstReport().then(() => loop("heartbeat", pace.heartbeatMs, { round: heartbeat })),
     loop("report", pace.reportMs, {
-      triggers: [throttled(roles.reportsChanged, timeouts.ms(ROLE_REPORT_MS))],
+      triggers: [
+        throttled(roles.reportsChanged, timeouts.ms(ROLE_REPORT_MS)),
+        // A pod waits for this report.
+        distinct(roles.reportsChanged, () => grantedLoans(roles)),
+      ],
       round: report,
     }),
     roles.run(signal),
   ]);
+}
+
+function grantedLoans(roles: Roles): readonly string[] {
+  const loans = roles.reports().flatMap(({ status }) => status?.slurm?.pool?.loans ?? []);
+  return loans.filter(({ granted }) => granted).map(({ id }) => id);
 }

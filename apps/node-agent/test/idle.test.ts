@@ -23,7 +23,7 @@ import { KubeClient, microTime, resourceOfDefinition, RESOURCES, type KubeObject
 import { FakeApiServer } from "@cluster-os/kube/testing";
 import { Notifier } from "@cluster-os/reconcile";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, Timeouts } from "@cluster-os/std";
 import { delay, systemClock, systemRng, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { runAgent } from "../src/agent.ts";
@@ -37,6 +37,7 @@ import { JupyterRole } from "../src/roles/jupyter/role.ts";
 import type { NodeRole, OpenRole, RoleContext } from "../src/roles/role.ts";
 import { CheckedHost } from "../src/roles/slurm/checks/host.ts";
 import { slurmRole } from "../src/roles/slurm/index.ts";
+import { PoolHost } from "../src/roles/slurm/pool/host.ts";
 import type { SlurmDriver } from "../src/roles/slurm/role.ts";
 import type { SlurmState } from "../src/roles/slurm/state.ts";
 import { StorageFiles } from "../src/roles/storage/files.ts";
@@ -71,6 +72,7 @@ describe("an agent with every role", function () {
   const onSpawn = (): void => void ++count.processes;
   let api: FakeApiServer;
   let files: CheckedHost;
+  let poolHost: PoolHost;
   let observed = BARE;
 
   const status = () => (api.world.get("clusternodes", NODE_NAME) as ClusterNodeObject).status;
@@ -111,6 +113,7 @@ describe("an agent with every role", function () {
       [Symbol.asyncDispose]: async () => {},
     };
     return slurmRole(context, {
+      poolHost,
       driver: driver as unknown as SlurmDriver,
       state: state as unknown as SlurmState,
       host: files,
@@ -144,6 +147,7 @@ describe("an agent with every role", function () {
     const root = await mkdtemp(join(tmpdir(), "idle-agent-"));
     resources.defer(() => rm(root, { recursive: true }));
     files = new CheckedHost(root);
+    poolHost = new PoolHost(root, Timeouts.DEFAULT);
     api = resources.use(
       await FakeApiServer.start([
         SLURM_CLUSTERS,

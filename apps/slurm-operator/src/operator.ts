@@ -32,6 +32,8 @@ import { trimClusterNode, trimEnvironment, trimNode } from "./trim.ts";
 import { slurmMetrics } from "./metrics.ts";
 import { requiredVersionOf } from "./plan/environments.ts";
 import { withRestForJupyter } from "./plan/rest.ts";
+import { PODS, trimPod } from "./pool/pods.ts";
+import { PoolReconciler } from "./pool/reconciler.ts";
 import { CONTROLLER_LEASE, SLURM_CLUSTER, SlurmReconciler } from "./reconciler.ts";
 import { LeaseMonitor } from "./lease-monitor.ts";
 import { SLURM_TOKEN, TokenReconciler } from "./token-reconciler.ts";
@@ -126,6 +128,18 @@ export function createOperator(options: OperatorContext): Manager {
     enqueue();
     enqueueTokens();
   });
+  const pods = watch(PODS, { keep: trimPod });
+  const poolReconciler = new PoolReconciler({
+    ...context,
+    pods: pods.store,
+    nodes: nodes.store,
+    clusterNodes: clusterNodes.store,
+    clusterUsers: clusterUsers.store,
+  });
+  const enqueuePool = (): void => poolController.enqueue(SLURM_CLUSTER_NAME);
+  const poolController = addController("pool", poolReconciler.reconcile, { onStart: enqueuePool });
+  for (const { store } of [pods, nodes]) store.onChange(onDifference(enqueuePool));
+  clusterNodes.store.onChange(onDifference(enqueuePool, ({ status }) => status?.slurm?.pool));
   for (const observable of slurmMetrics(() =>
     elector.isLeader ? slurmClusters.store.get(SLURM_CLUSTER_NAME)?.status : undefined,
   ))

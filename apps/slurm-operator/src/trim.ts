@@ -43,7 +43,14 @@ export function trimEnvironment(object: SoftwareEnvironmentObject): SoftwareEnvi
   return { ...object, spec: {}, status: { id: object.status?.id, versions: object.status?.versions } };
 }
 
-/** Trims a Kubernetes Node to its metadata and whether it is cordoned. */
-export function trimNode({ apiVersion, kind, metadata, spec }: Node): Node {
-  return { apiVersion, kind, metadata, ...(spec?.unschedulable && { spec: { unschedulable: true } }) };
+/** Trims a Kubernetes Node to what decides which pods it takes. */
+export function trimNode({ apiVersion, kind, metadata, spec, status }: Node): Node {
+  const allocatable = status?.allocatable;
+  return {
+    apiVersion,
+    kind,
+    metadata,
+    ...(spec && { spec }),
+    ...(allocatable && { status: { allocatable } }),
+  };
 }

@@ -4,6 +4,9 @@ import {
   clusterNodeObject,
   findCondition,
   NAMESPACE,
+  placeholderName,
+  placeholderObject,
+  readPlaceholder,
   readSlurmConfig,
   readSlurmKeys,
   readSlurmLease,
@@ -23,6 +26,7 @@ import type { ApiServer } from "@cluster-os/tools/api-server";
 import { connectAs, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { createOperator } from "../src/operator.ts";
+import { PODS, type Pod } from "../src/pool/pods.ts";
 import { SLURM_CLUSTER } from "../src/reconciler.ts";
 
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
@@ -136,6 +140,69 @@ describe("slurm-operator with its own RBAC permissions, on a real API server wit
     ]);
     expect(events.stdout.split(" ")).to.include.members(["ConfigRendered", "ControllerNominated"]);
     expect(writes.filter((call) => call.endsWith("403"))).to.deep.equal([]);
+  });
+
+  it("borrows for an unschedulable pod, and shrinks the placeholder only after the grant", async () => {
+    const type = (kind: string) => ({ apiVersion: "v1", kind });
+    const setStatus = { subresource: "status" };
+    const name = "n-c";
+    for (const namespace of [NAMESPACE, "default"])
+      await api.kubectl(["create", "serviceaccount", "default", "-n", namespace]);
+    await admin.apply(RESOURCES.node, { ...type("Node"), metadata: { name } }, { fieldManager: "test" });
+    await admin.patch(RESOURCES.node, { name }, { spec: { taints: null } });
+    await admin.patch(
+      RESOURCES.node,
+      { name },
+      { status: { allocatable: { cpu: "4", memory: "6000Mi" } } },
+      setStatus,
+    );
+    const pool = { cpus: 4, memoryMib: 5000, allowanceMib: 1000, loans: [] };
+    await report(name, { pool });
+    const placeholder = async () =>
+      readPlaceholder(await admin.find(PODS, inNamespace(placeholderName(name))));
+    const metadata = { name: "large", namespace: "default" };
+    const containers = [{ name: "c", image: "none", resources: { requests: { cpu: "2", memory: "3Gi" } } }];
+    await admin.create(PODS, { ...type("Pod"), metadata, spec: { containers } });
+    const conditions = [{ type: "PodScheduled", status: "False", message: "1 Insufficient memory." }];
+    await admin.patch(PODS, metadata, { status: { conditions } }, setStatus);
+    const { id, ...loan } = await waitFor(
+      async () => (await placeholder())?.ledger.loans[0],
+      within("a loan"),
+    );
+    expect(loan).to.include({ cpus: 2, memoryMib: 3072, comment: "pod default/large" });
+    await report(name, { pool: { ...pool, loans: [{ id, granted: false, job: 7, reason: "Resources" }] } });
+    const events = async () => (await api.kubectl(["events", "--for=pod/large"])).stdout;
+    await waitFor(
+      async () => (await events()).includes("job 7 is in the queue (Resources)"),
+      within("the event"),
+    );
+    expect((await placeholder())?.size).to.deep.equal({ milliCpus: 2600, memoryMib: 5000 });
+    await report(name, { pool: { ...pool, loans: [{ id, granted: true }] } });
+    await waitFor(
+      async () => (await placeholder())?.size.memoryMib === 1928,
+      within("a smaller placeholder"),
+    );
+    await report(name, {});
+    await waitFor(async () => !(await placeholder()), within("no placeholder outside the pool"));
+  });
+
+  it("may create no other pod, and no other user may have its priority class", async () => {
+    const pod = placeholderObject(
+      { name: "n-a", uid: "u" },
+      { milliCpus: 1, memoryMib: 1 },
+      { fullMib: 1, loans: [] },
+    );
+    const withSpec = (change: object) => ({ ...pod, spec: { ...pod.spec, ...change } });
+    const errorOf = (client: KubeClient, one: Pod) => client.create(PODS, one).then(() => "created", String);
+    for (const other of [
+      { ...pod, metadata: { ...pod.metadata, name: "other" } },
+      { ...pod, metadata: { ...pod.metadata, labels: { app: "hub" } } },
+      withSpec({ automountServiceAccountToken: true }),
+      withSpec({ hostNetwork: true }),
+      withSpec({ containers: [{ name: "c", image: "other" }] }),
+    ])
+      expect(await errorOf(operator, other)).to.include("only placeholder pods");
+    expect(await errorOf(admin, pod)).to.include("reserved for slurm-operator");
   });
 
   it("lets an administrator apply a SlurmCluster over the default one without a warning", async () => {

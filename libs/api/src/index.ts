@@ -21,6 +21,7 @@ export * from "./objects/base.ts";
 export * from "./objects/join-key.ts";
 export type { AccessRule, PlainObject } from "./objects/kubernetes-object.ts";
 export * from "./objects/names.ts";
+export * from "./objects/quantity.ts";
 export * from "./objects/replicas.ts";
 export * from "./objects/revocation.ts";
 export * from "./objects/server-access.ts";

@@ -23,11 +23,19 @@ export {
 export { parseConfigRecord, type ConfigRecord } from "./config-record.ts";
 export { hasDatabase, renderDatabaseConfig } from "./database.ts";
 export { managedClusterOf, renderManagedDatabaseConfig, withManagedDatabase } from "./database-managed.ts";
-export { emptyAccountingCache, managedClusterId } from "./database-state.ts";
+export {
+  emptyAccountingCache,
+  hasRootAccount,
+  managedClusterId,
+  rootAccountCache,
+} from "./database-state.ts";
+export { usesFairShare, withPriorities } from "./priorities.ts";
+export { JOB_OWNERS_ARGUMENTS, limitedUsers, recountArguments, withUserLimits } from "./user-limits.ts";
 export { withMail } from "./mail.ts";
 export { ConfigurationError, hashOfFiles, renderConfig } from "./render.ts";
 export { unsavedNode, unsavedStart } from "./unsaved.ts";
 export { memoryPerCpu, shareOf, type Share } from "./share.ts";
+export * from "./pool/index.ts";
 export { sharingOf } from "./sharing.ts";
 export { signerOf } from "./signer.ts";
 export { signToken, type TokenClaims } from "./token.ts";

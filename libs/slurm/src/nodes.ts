@@ -1,4 +1,10 @@
-import { GPU_FILE, type ClusterNodeObject, type SlurmClusterSpec } from "@cluster-os/api";
+import {
+  avoidsControlPlane,
+  GPU_FILE,
+  wantsRole,
+  type ClusterNodeObject,
+  type SlurmClusterSpec,
+} from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
 
 /** A GPU as a ClusterNode reports it. */
@@ -26,12 +32,16 @@ export interface SlurmNode {
   readonly gpus: readonly SlurmGpu[];
   /** Whether the node has the package cluster-os-storage. */
   readonly hasStorage?: boolean;
+  /** Roles that its `spec.roles` rules out, and for which it therefore reserves no memory. */
+  readonly avoidsStorage?: boolean;
+  readonly avoidsControlPlane?: boolean;
 }
 
 const KIB: Readonly<Record<string, number>> = { "": 1 / 1024, Ki: 1, Mi: 1024, Gi: 1024 ** 2, Ti: 1024 ** 3 };
 
 /** Extracts the SlurmNode from a ClusterNode. Returns undefined until the node has reported its capabilities. */
-export function slurmNodeOf({ metadata, spec, status }: ClusterNodeObject): SlurmNode | undefined {
+export function slurmNodeOf(node: ClusterNodeObject): SlurmNode | undefined {
+  const { metadata, spec, status } = node;
   const capabilities = status?.capabilities;
   if (capabilities === undefined || capabilities.cpu < 1) return undefined;
   const [, amount = "0", unit = ""] = /^([0-9]+)(Ki|Mi|Gi|Ti)?$/.exec(capabilities.memory) ?? [];
@@ -47,6 +57,8 @@ export function slurmNodeOf({ metadata, spec, status }: ClusterNodeObject): Slur
       ...(file !== undefined && GPU_FILE.test(file) && { file }),
     })),
     ...(status?.storage && { hasStorage: true }),
+    ...(!wantsRole(node, "storage") && { avoidsStorage: true }),
+    ...(avoidsControlPlane(node) && { avoidsControlPlane: true }),
   };
 }
 

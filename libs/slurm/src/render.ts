@@ -13,7 +13,8 @@ import { gpuSettings, gresLines, WITHHELD_GRES } from "./gpus.ts";
 import { selectNodes, type SlurmNode } from "./nodes.ts";
 import { parametersOf } from "./parameters.ts";
 import { featuresOf, nodeSetsOf, partitionLines } from "./partitions.ts";
-import { memoryPerCpu, shareOf, type Share } from "./share.ts";
+import { pooledShareOf, type PooledShare } from "./pool/share.ts";
+import { memoryPerCpu, shareOf } from "./share.ts";
 import { isPooled } from "./sharing.ts";
 import { CGROUP_CONF, GRES_CONF, PLUGSTACK_CONF, SLURM_CONF, TOPOLOGY_CONF } from "./templates/slurm-conf.ts";
 import { switchesOf } from "./topology.ts";
@@ -89,25 +90,27 @@ function filesOf(
         timeouts,
       ),
       nodeSets: nodeSetsOf(spec.partitions),
-      partitions: partitionLines(spec.partitions),
+      partitions: partitionLines(spec.partitions, isPooled(spec)),
     }),
     ...(switches && { "topology.conf": fill(TOPOLOGY_CONF, { switches }) }),
   };
 }
 
 /** Unconfined jobs are not bound to cores, so their share ignores the topology. */
-function shareIn({ topology, ...node }: SlurmNode, spec: SlurmClusterSpec): Share {
-  return shareOf({ ...node, ...(isConfined(spec) && topology && { topology }) }, spec.resources);
+function shareIn({ topology, ...node }: SlurmNode, spec: SlurmClusterSpec): PooledShare {
+  const divided = { ...node, ...(isConfined(spec) && topology && { topology }) };
+  return pooledShareOf(divided, spec) ?? shareOf(divided, spec.resources);
 }
 
 function settingsOf(node: SlurmNode, spec: SlurmClusterSpec): SlurmNodeSettings {
-  const { jobs, cores, reserved } = shareIn(node, spec);
+  const { jobs, cores, reserved, pool } = shareIn(node, spec);
   return {
     ...jobs,
     features: [...featuresOf(node, spec)],
     ...gpuSettings(node, spec),
     ...(cores && { cores }),
     ...(reserved && { reserved }),
+    ...(pool && { pool }),
   };
 }
 

@@ -27,6 +27,15 @@ export const SlurmNodeSettings = z.object({
     .describe(
       "What pods may not use: the shares of jobs, the system and storage. If absent, the jobs' share alone.",
     ),
+  pool: z
+    .object({
+      hostMib: z.int().min(0).describe("Memory for the host's daemons."),
+      allowanceMib: z.int().min(0).describe("Memory that pods can request without a loan."),
+      partition: z.string().describe("The partition in which loans queue."),
+      maxTime: z.string().describe("That partition's time limit."),
+    })
+    .optional()
+    .describe("Present if pods borrow from SLURM. It then replaces `reserved`."),
 });
 export type SlurmNodeSettings = z.infer<typeof SlurmNodeSettings>;
 

@@ -12,6 +12,8 @@ import {
   slurmMailLoginName,
 } from "./names.ts";
 import { slurmOperatorPolicyObjects } from "./operator-policy.ts";
+import { placeholderName } from "./placeholder.ts";
+import { placeholderPolicyObjects } from "./placeholder-policy.ts";
 
 const NAME = SLURM_CLUSTER_NAME;
 const READ = ["get", "list", "watch"];
@@ -19,7 +21,7 @@ const READ = ["get", "list", "watch"];
 export const slurmFeature: Feature = {
   name: "slurm",
   definitions: [SlurmCluster, SlurmToken],
-  agentRules: () => ({
+  agentRules: (nodeName) => ({
     cluster: [
       {
         apiGroups: [SlurmCluster.group],
@@ -36,6 +38,7 @@ export const slurmFeature: Feature = {
         resourceNames: [slurmLeaseName(NAME)],
         verbs: [...READ, "update"],
       },
+      { apiGroups: [""], resources: ["pods"], resourceNames: [placeholderName(nodeName)], verbs: READ },
       { apiGroups: [""], resources: ["configmaps"], resourceNames: [slurmConfigName(NAME)], verbs: READ },
       {
         apiGroups: [""],
@@ -45,7 +48,7 @@ export const slurmFeature: Feature = {
       },
     ],
   }),
-  policies: slurmOperatorPolicyObjects(),
+  policies: [...slurmOperatorPolicyObjects(), ...placeholderPolicyObjects()],
   useOf,
 };
 

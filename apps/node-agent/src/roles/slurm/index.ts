@@ -1,3 +1,4 @@
+import { anyOf, distinct } from "@cluster-os/reconcile";
 import { describeError } from "@cluster-os/std";
 import { slurmCondition } from "../../report/conditions.ts";
 import type { NodeRole, RoleContext } from "../role.ts";
@@ -7,13 +8,17 @@ import { NodeChecks } from "./checks/node-checks.ts";
 import { SlurmWatch } from "./drivers/kube.ts";
 import { hasSlurm, slurmDriver } from "./drivers/slurm-driver.ts";
 import { openSlurmState } from "./drivers/state.ts";
+import { PoolHost } from "./pool/host.ts";
+import { PoolLoop } from "./pool/loop.ts";
 import { SlurmRole, type SlurmDriver } from "./role.ts";
+import { sharingModeLoop } from "./sharing-mode.ts";
 import type { SlurmState } from "./state.ts";
 
 /** The role's drivers. */
 export interface SlurmDrivers {
   readonly driver: SlurmDriver;
   readonly host: CheckedHost;
+  readonly poolHost: PoolHost;
   readonly state: SlurmState;
 }
 
@@ -27,11 +32,12 @@ export async function openSlurmRole(context: RoleContext): Promise<NodeRole | un
   return slurmRole(context, {
     driver,
     host: new CheckedHost("/", context.timeouts),
+    poolHost: new PoolHost("/", context.timeouts),
     state: openSlurmState(context),
   });
 }
 
-export function slurmRole(context: RoleContext, { driver, host, state }: SlurmDrivers): NodeRole {
+export function slurmRole(context: RoleContext, { driver, host, poolHost, state }: SlurmDrivers): NodeRole {
   const { self, logger } = context;
   const kube = new SlurmWatch(context, context.timeouts);
   const role = new SlurmRole({ ...context, kube, driver, state });
@@ -42,13 +48,30 @@ export function slurmRole(context: RoleContext, { driver, host, state }: SlurmDr
     report: () => role.report(),
     reportChanged: role.reportChanged,
   });
+  const pool = new PoolLoop({
+    ...context,
+    kube,
+    host: poolHost,
+    nodeChanged: anyOf(
+      driver.events?.slurmd ?? anyOf(),
+      distinct(role.reportChanged, () => role.report()?.view),
+    ),
+  });
   return {
     name: "slurm",
-    loops: () => [...role.loops(), ...checks.loops(), lostFilesLoop({ host, self, logger })],
+    loops: () => [
+      ...role.loops(),
+      ...checks.loops(),
+      pool.loop(),
+      lostFilesLoop({ host, self, logger }),
+      sharingModeLoop({ host, kube, self }),
+    ],
     status: () => {
       const slurm = role.report();
-      return slurm && { slurm: { ...slurm, ...checks.status() } };
+      const ofPool = pool.status();
+      return slurm && ofPool && { slurm: { ...slurm, ...checks.status(), ...ofPool } };
     },
+    isReadyForJobs: () => pool.isReadyForJobs,
     conditions: () => {
       const registered = slurmCondition(role.report());
       return registered && [registered];

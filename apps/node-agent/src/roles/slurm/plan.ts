@@ -68,7 +68,8 @@ export function planSlurm(
   const { units, hosts, redirectProblem, waitingFor = [] } = observed;
   const signer = planSigner(observed, desired, wallTimeMs);
   const isHeld = waitingFor.length > 0 && !isUp(units["slurmd.service"]);
-  const problems = isHeld ? [`slurmd waits for the node's ${waitingFor.join(" and ")} to be set up`] : [];
+  const awaited = waitingFor.map((role) => (role === "slurm" ? "placeholder pod" : role));
+  const problems = isHeld ? [`slurmd waits for the node's ${awaited.join(" and ")} to be set up`] : [];
   const names = withSlurmNames(hosts, desired.controllerAddress);
   const environment = slurmdEnvironment(desired.nodeName, desired.settings, desired.auth);
   const isNewEnvironment = environment !== observed.environment;

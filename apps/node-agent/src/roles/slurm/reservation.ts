@@ -1,6 +1,6 @@
 import type { SlurmNodeSettings } from "@cluster-os/api";
 
-type Settings = Pick<SlurmNodeSettings, "cpus" | "memoryMib" | "reserved">;
+type Settings = Pick<SlurmNodeSettings, "cpus" | "memoryMib" | "reserved" | "pool">;
 
 /**
  * What the kubelet withholds from pods, as a part of a KubeletConfiguration in JSON. The scheduler then places only the pods that
@@ -17,7 +17,9 @@ export function kubeletReservation(settings: Settings, cpuCount: number): string
 }
 
 /** The jobs' memory is `systemReserved`, and that of the host's daemons is `kubeReserved`. The kubelet adds them up. */
-function reservedOf({ cpus, memoryMib, reserved }: Settings, cpuCount: number): object {
+function reservedOf({ cpus, memoryMib, reserved, pool }: Settings, cpuCount: number): object {
+  // The placeholder pod withholds the jobs' part instead.
+  if (pool) return { kubeReserved: { memory: `${pool.hostMib}Mi` } };
   const memory = `${memoryMib}Mi`;
   // A node's only CPU is shared: a kubelet without any would reject the control plane's own pods.
   if (!reserved) return { systemReserved: { ...(cpus < cpuCount && { cpu: String(cpus) }), memory } };

@@ -32,8 +32,12 @@ rules:
     resources: [clusternodes, clusterusers, jupyterhubs, softwareenvironments]
     verbs: [list, watch]
   - apiGroups: [""]
-    resources: [nodes]
+    resources: [nodes, pods]
     verbs: [list, watch]
+  # A pod that waits for a loan gets events in its own namespace.
+  - apiGroups: [events.k8s.io]
+    resources: [events]
+    verbs: [create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -80,6 +84,13 @@ rules:
     resources: [endpointslices]
     resourceNames: [slurmrestd]
     verbs: [get, create, patch]
+  # The placeholder pods.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [create, patch, delete]
+  - apiGroups: [""]
+    resources: [pods/resize]
+    verbs: [patch]
   # The ConfigMaps that record node revocations.
   - apiGroups: [""]
     resources: [configmaps]
@@ -90,33 +101,6 @@ kind: RoleBinding
 metadata:
   name: cluster-os:slurm-operator
   namespace: {{ .Release.Namespace }}
-  labels: {{- include "cluster-os.labels" $it | nindent 4 }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: cluster-os:slurm-operator
-subjects:
-  - kind: ServiceAccount
-    name: slurm-operator
-    namespace: {{ .Release.Namespace }}
----
-# Events of cluster-scoped objects are stored in the default namespace.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: cluster-os:slurm-operator
-  namespace: default
-  labels: {{- include "cluster-os.labels" $it | nindent 4 }}
-rules:
-  - apiGroups: [events.k8s.io]
-    resources: [events]
-    verbs: [create, patch]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: cluster-os:slurm-operator
-  namespace: default
   labels: {{- include "cluster-os.labels" $it | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { LAN_ADDRESSES_MAX, LanAddress } from "./node-checks.ts";
+import { PoolStatus } from "./pool.ts";
 import { ReplicaPosition } from "./status.ts";
 
 const count = (description: string) => z.int().min(0).describe(description);
@@ -107,6 +108,9 @@ export const SlurmNodeStatus = z.object({
   keyGenerations: KeyGenerations.optional().describe("Key generations on this node."),
   slurmd: Slurmd.optional().describe("State of slurmd, which runs jobs."),
   view: SlurmView.optional().describe("State of this node in SLURM."),
+  pool: PoolStatus.optional().describe(
+    "What pods have borrowed from SLURM. Absent if the node has a fixed split.",
+  ),
   accounting: z
     .enum(["Stopped", "Running"])
     .optional()

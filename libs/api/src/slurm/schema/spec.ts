@@ -6,6 +6,7 @@ import { ControllerPolicy } from "./controller.ts";
 import { MailRelay } from "./mail.ts";
 import { MpiNetwork } from "./node-checks.ts";
 import { NodeLabelSelector, Partitions } from "./partition.ts";
+import { UserLimits } from "./user-limits.ts";
 import { Users } from "./user.ts";
 
 /**
@@ -19,7 +20,7 @@ const Resources = z.object({
     .max(100)
     .optional()
     .describe(
-      "Percentage of a node's logical CPUs that jobs may use. Jobs get at least one CPU, and on a node with two or more, pods keep at least one. If absent, jobs get up to 75% of what the system, the control plane and storage leave.",
+      "Percentage of a node's logical CPUs that jobs may use. Jobs get at least one CPU, and on a node with two or more, pods keep at least one. If absent, `sharing` decides; a fixed split gives jobs up to 75% of what the system, the control plane and storage leave.",
     ),
   memoryPercent: z
     .int()
@@ -27,7 +28,7 @@ const Resources = z.object({
     .max(95)
     .optional()
     .describe(
-      "Percentage of a node's memory that jobs may use. Pods and the system keep the rest: at least 2 GiB, or three quarters on a small node. If absent, jobs get 50% to 75% of what the system, the control plane and storage leave.",
+      "Percentage of a node's memory that jobs may use. Pods and the system keep the rest: at least 2 GiB, or three quarters on a small node. If absent, `sharing` decides; a fixed split gives jobs 50% to 75% of what the system, the control plane and storage leave.",
     ),
   gpuPercent: z
     .int()
@@ -102,6 +103,9 @@ export const SlurmClusterSpecSchema = withRules(
       "Which node runs slurmctld, and when it fails over.",
     ),
     users: Users.describe("Users who get an account on every node."),
+    userLimits: UserLimits.optional().describe(
+      "Limits on what single users run at once. Further jobs wait with the reason `Licenses`, and a job that exceeds a limit alone is rejected. They need no accounting.",
+    ),
     resources: Resources.prefault(Resources.parse({})).describe(
       "Share of each node that jobs may use. Pods get the rest.",
     ),

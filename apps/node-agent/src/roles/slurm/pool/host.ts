@@ -1,0 +1,78 @@
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { systemUnits, tryProgram } from "@cluster-os/host";
+import { LendingState, type Command } from "@cluster-os/slurm";
+import type { Timeouts } from "@cluster-os/std";
+import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+
+const DIRECTORY = "var/lib/slurm-pool";
+const STATE = "state.json";
+/** While it exists, the job setup runs slurm-await-memory. */
+const CLAIM = "lent";
+const PODS_SLICE = "kubepods.slice";
+/** The memory limit of all pods, with the kubelet's systemd driver and with its cgroupfs driver. */
+const POD_LIMITS = [PODS_SLICE, "kubepods"].flatMap((cgroup) => [
+  `sys/fs/cgroup/${cgroup}/memory.max`,
+  `sys/fs/cgroup/memory/${cgroup}/memory.limit_in_bytes`,
+]);
+const COMMAND_MS = 10_000;
+
+/** The files, cgroups and programs that lending uses. Files are below `root`. */
+export class PoolHost {
+  readonly #root: string;
+  readonly #directory: string;
+  readonly #timeouts: Timeouts;
+
+  constructor(root: string, timeouts: Timeouts) {
+    this.#root = root;
+    this.#directory = join(root, DIRECTORY);
+    this.#timeouts = timeouts;
+  }
+
+  /** A damaged file counts as missing, so the state is rebuilt from the placeholder pod. */
+  async load(): Promise<LendingState | undefined> {
+    const bytes = await readFileIfExists(join(this.#directory, STATE));
+    try {
+      return bytes && LendingState.parse(JSON.parse(bytes.toString("utf8")));
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** After a crash between the two files, the claim must cover the state. `isGrowing` selects the order that ensures it. */
+  async save(state: LendingState, claim: string, isGrowing: boolean): Promise<void> {
+    await mkdir(this.#directory, { recursive: true, mode: 0o755 });
+    const write = (name: string, text: string) =>
+      writeFileIfChanged(join(this.#directory, name), text, { mode: 0o644 });
+    if (isGrowing) await write(CLAIM, claim);
+    await write(STATE, JSON.stringify(state));
+    await (state.claimedMib > 0 ? write(CLAIM, claim) : rm(join(this.#directory, CLAIM), { force: true }));
+  }
+
+  async clear(): Promise<void> {
+    await rm(this.#directory, { recursive: true, force: true });
+  }
+
+  /** The kubelet sets this limit only when it starts. systemd would undo a direct write to its slice at the next reload. */
+  async limitPods(memoryMib: number, signal: AbortSignal): Promise<void> {
+    const bytes = String(Math.ceil(memoryMib) * 2 ** 20);
+    for (const path of POD_LIMITS.map((one) => join(this.#root, one))) {
+      const present = (await readFileIfExists(path))?.toString("utf8").trim();
+      if (present === undefined || present === bytes) continue;
+      if (path.includes(PODS_SLICE))
+        await systemUnits.setProperties(PODS_SLICE, { MemoryMax: bytes }, signal);
+      await writeFile(path, bytes);
+    }
+  }
+
+  /** Returns the command's output, or throws with its error output. */
+  async run([program, ...args]: Command, signal: AbortSignal): Promise<string> {
+    const { exitCode, stdout, stderr } = await tryProgram(program, args, {
+      timeoutMs: this.#timeouts.ms(COMMAND_MS),
+      signal,
+    });
+    if (exitCode !== 0)
+      throw new Error(stderr.replaceAll("\n", "; ") || `${program} exited with code ${exitCode}`);
+    return stdout;
+  }
+}

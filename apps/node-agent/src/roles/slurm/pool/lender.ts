@@ -1,0 +1,124 @@
+import type { Placeholder, PoolStatus, SlurmNodeSettings } from "@cluster-os/api";
+import {
+  allocationCommands,
+  firstLendingState,
+  lendCommand,
+  parseAllocation,
+  planLending,
+  poolStatusOf,
+  renderClaim,
+  withSubmission,
+  type LendAction,
+  type LendingState,
+  type NodeAllocation,
+} from "@cluster-os/slurm";
+import { describeError, type Logger } from "@cluster-os/std";
+import type { PoolHost } from "./host.ts";
+
+/** This node's part of the pool. */
+export type NodePool = NonNullable<SlurmNodeSettings["pool"]> &
+  Pick<SlurmNodeSettings, "cpus" | "memoryMib"> & { readonly node: string };
+
+/** System pods use more than they request, and so may take this fraction of the host's reserve. */
+const HOST_SLACK = 0.5;
+
+/** Applies the lending plan to this node. */
+export class Lender {
+  readonly #host: PoolHost;
+  readonly #logger: Logger;
+  #state: LendingState | undefined;
+  #allocation: NodeAllocation | undefined;
+
+  constructor(host: PoolHost, state: LendingState | undefined, logger: Logger) {
+    this.#host = host;
+    this.#state = state;
+    this.#logger = logger;
+  }
+
+  /** Whether the node has had a placeholder pod. */
+  get isActive(): boolean {
+    return this.#state !== undefined;
+  }
+
+  status({ cpus, memoryMib, allowanceMib }: NodePool): PoolStatus {
+    return poolStatusOf({ cpus, memoryMib, allowanceMib }, this.#state, this.#allocation);
+  }
+
+  /** Queries SLURM and takes one step. Returns whether anything changed, in which case another step is due. */
+  async step(pool: NodePool, placeholder: Placeholder | undefined, signal: AbortSignal): Promise<boolean> {
+    const before = this.#state;
+    if (!before) {
+      if (placeholder) await this.#save(pool, firstLendingState(placeholder), signal);
+      return placeholder !== undefined;
+    }
+    const allocation = await this.#query(pool.node, signal);
+    const { state, actions } = planLending({
+      poolMib: pool.memoryMib,
+      state: before,
+      placeholder,
+      allocation,
+    });
+    await this.#save(pool, state, signal);
+    this.#allocation = allocation;
+    let isChanged = JSON.stringify(state) !== JSON.stringify(before);
+    for (const action of actions) isChanged = (await this.#act(action, pool, signal)) || isChanged;
+    return isChanged;
+  }
+
+  /** Keeps pods out of SLURM's part of the memory, whatever they requested. */
+  async limitPods(pool: NodePool, signal: AbortSignal, state = this.#state): Promise<void> {
+    if (!state) return;
+    await this.#host
+      .limitPods(pool.allowanceMib + pool.hostMib * HOST_SLACK + state.lentMib, signal)
+      // cgroup v1 rejects a limit below the current use. The next round tries again.
+      .catch((error: unknown) =>
+        this.#logger.warn("cannot limit the pods' memory", { error: describeError(error) }),
+      );
+  }
+
+  /** Cancels the loans of a node that has left the pool. If it has left SLURM too, slurmctld ends them. */
+  async leave(isMember: boolean, signal: AbortSignal): Promise<void> {
+    if (!this.#state) return;
+    const jobs = this.#state.loans.flatMap(({ job }) => (job === undefined ? [] : String(job)));
+    if (isMember && jobs.length > 0) await this.#host.run(["scancel", "--quiet", ...jobs], signal);
+    await this.#host.clear();
+    this.#state = undefined;
+  }
+
+  async #query(node: string, signal: AbortSignal): Promise<NodeAllocation | undefined> {
+    const [ofNode, ofJobs] = allocationCommands(node);
+    try {
+      return parseAllocation(
+        node,
+        await this.#host.run(ofNode, signal),
+        await this.#host.run(ofJobs, signal),
+      );
+    } catch (error) {
+      signal.throwIfAborted();
+      if (this.#allocation)
+        this.#logger.warn("cannot query SLURM for loans", { error: describeError(error) });
+      return undefined;
+    }
+  }
+
+  async #save(pool: NodePool, state: LendingState, signal: AbortSignal): Promise<void> {
+    const isGrowing = state.claimedMib > (this.#state?.claimedMib ?? 0);
+    await this.limitPods(pool, signal, state);
+    await this.#host.save(state, renderClaim(pool.node, pool.memoryMib, state), isGrowing);
+    this.#state = state;
+  }
+
+  async #act(action: LendAction, pool: NodePool, signal: AbortSignal): Promise<boolean> {
+    const subject = action.kind === "submit" ? { loan: action.loan.comment } : { job: action.job };
+    const result = await this.#host
+      .run(lendCommand(action, pool.node, pool), signal)
+      .then((output) => Number.parseInt(output), describeError);
+    const isDone = typeof result === "number";
+    if (isDone) this.#logger.info("changed a loan's job", { action: action.kind, ...subject });
+    else this.#logger.warn("cannot change a loan's job", { action: action.kind, ...subject, error: result });
+    if (action.kind === "submit" && this.#state)
+      await this.#save(pool, withSubmission(this.#state, action.loan.id, result), signal);
+    signal.throwIfAborted();
+    return isDone;
+  }
+}
