@@ -20,7 +20,7 @@ endif
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
 .PHONY: help help-all deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-jupyter bench-environments bench-stick clean \
-	go k3s-program test-k3s bench-addons bench-mpi test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
+	go k3s-program test-k3s bench-addons bench-mpi bench-pool test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
 	image usb check-config test-usb test-usb-pcs test-vm-all test-vm-jobs test-vm-storage release verify-prereqs install-prereqs packer-validate packer-build
 
 # "make help" shows these. "make help-all" shows every target that has a description, under the heading above it.
@@ -206,6 +206,9 @@ bench-storage: node ## Measure the shared /home: time to mount, stall after a po
 
 bench-mpi: node ## Measure MPI latency and bandwidth on the bare LAN, with mpiNetwork Direct and over the mesh (as root)
 	node --conditions=@cluster-os/source bench/src/mpi.ts
+
+bench-pool: node ## Measure the delay of a pod's loan, and the slowdown of a job on all cores (as root)
+	node --conditions=@cluster-os/source bench/src/pool.ts
 
 bench-jupyter: node ## Measure JupyterHub: time to the first cell beside kubectl run and sbatch, and memory (as root)
 	node --conditions=@cluster-os/source bench/src/jupyter.ts

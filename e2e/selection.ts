@@ -38,6 +38,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
       "faults/flapping",
       "formation/growth",
       "formation/merger",
+      "pool/pool",
       "recovery/after-recovery",
       "recovery/recover-from-a-copy",
       "security/kubelet-certificate",

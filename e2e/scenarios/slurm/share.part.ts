@@ -79,7 +79,7 @@ export function describeShare(machine: () => Machine, nodes: number): void {
     await timed("it is gone", async () => (await partitionNodes()) === "");
   });
 
-  it("pods get the rest, in both the scheduler and the kernel, and their share follows the spec", async function () {
+  it("with a fixed split, pods get the rest, in both the scheduler and the kernel, and their share follows the spec", async function () {
     const before = memoryPercentOf((await slurmCluster()).spec);
     const name = await onMachine(machine().number, "hostname");
     const isApplied = async (percent = before): Promise<boolean> => {
@@ -91,6 +91,7 @@ export function describeShare(machine: () => Machine, nodes: number): void {
         isNear(limit, capacity.memoryMib - takenMib)
       );
     };
+    await setSpec({ sharing: "Fixed" });
     await timed("the kubelet has the reservation", isApplied);
     const { capacity, allocatable } = await resourcesOf(name);
     expect(allocatable.cpus).to.be.at.least(1).and.below(capacity.cpus);
@@ -110,6 +111,8 @@ export function describeShare(machine: () => Machine, nodes: number): void {
       return now.memoryMib === allocatable.memoryMib && (await isApplied());
     });
     expect(await restartsOn(name), "container restarts").to.equal(restarts);
+    await setSpec({ sharing: "Pool" });
+    await timed("the pool again", async () => (await countedMib()) > capacity.memoryMib * 0.8);
     await timed("all idle", async () => (await nodeStates(machine().number))?.["idle"] === nodes);
   });
 

@@ -10,6 +10,7 @@ import { formation } from "./formation.step.ts";
 import { network } from "./network.step.ts";
 import { nodeReturn } from "./node-return.step.ts";
 import { notebooks } from "./notebooks.step.ts";
+import { pool } from "./pool.step.ts";
 import { powerCut } from "./power-cut.step.ts";
 import { restart } from "./restart.step.ts";
 import { revocation } from "./revocation.step.ts";
@@ -28,6 +29,7 @@ const STEPS = {
   sharedHome,
   notebooks,
   environment,
+  pool,
   restart,
   powerCut,
   nodeReturn,
