@@ -10,6 +10,7 @@ import type { FirewallEvents } from "./firewall/events.ts";
 import type { FirewallFacts } from "./firewall/desired-firewall.ts";
 import type { HostNames } from "./host/host-name.ts";
 import type { HostCapabilities } from "./host/inventory.ts";
+import type { LanDriver } from "./lan/table.ts";
 import type { MeshInterface } from "./mesh/interface.ts";
 import type { Settings } from "./settings.ts";
 import type { Steps } from "./steps.ts";
@@ -33,6 +34,8 @@ export interface DaemonOptions {
   readonly chrony: Chrony;
   readonly firewall: {
     readonly driver: FirewallDriver;
+    /** Manages the table that translates LAN addresses. */
+    readonly lanDriver?: LanDriver;
     readonly readFacts: () => Promise<FirewallFacts>;
     readonly events?: FirewallEvents;
     readonly readMpiPeers?: () => Promise<readonly string[]>;

@@ -9,6 +9,7 @@ import {
   parseConfigFile,
   type ClusterConfigFile,
 } from "@cluster-os/config";
+import { LAN_TABLE } from "@cluster-os/firewall";
 import { cachedSshFacts, Nftables } from "@cluster-os/firewall/drivers";
 import { systemUnits } from "@cluster-os/host";
 import { agreementKeyFromPrivate, nodeName } from "@cluster-os/identity";
@@ -97,6 +98,7 @@ async function main(): Promise<void> {
     chrony: new HostChrony(timeouts),
     firewall: {
       driver: new Nftables({ timeouts }),
+      lanDriver: new Nftables({ table: LAN_TABLE, timeouts }),
       readFacts: async () => ({ ssh: await readSshFacts(), insideInterfaces: readInsideInterfaces() }),
       events: firewallEvents(),
       readFrontDoorPorts,

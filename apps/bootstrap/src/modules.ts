@@ -6,6 +6,7 @@ import { firewallModule } from "./firewall/module.ts";
 import { hostModule } from "./host/module.ts";
 import { ImagesModule } from "./images/module.ts";
 import { KubernetesModule } from "./kubernetes/module.ts";
+import { lanModule } from "./lan/module.ts";
 import { statusModule } from "./local-api/module.ts";
 import { meshModule } from "./mesh/module.ts";
 import type { Module, ModuleContext } from "./module.ts";
@@ -26,6 +27,7 @@ export async function createModules(context: ModuleContext): Promise<readonly Mo
   add(hostModule(context));
   const mesh = add(meshModule(context));
   const firewall = add(await firewallModule(context));
+  const lan = add(lanModule(context, { firewall }));
   const time = add(timeModule(context, { mesh }));
   const { controlPlane, trust, probe } = add(controlPlaneModule(context));
   const { snapshots } = add(snapshotsModule(context, { controlPlane, trust }));
@@ -38,7 +40,7 @@ export async function createModules(context: ModuleContext): Promise<readonly Mo
   add(addonsModule(context, { firewall, controlPlane }));
   if (context.hasMonitoring) add(monitoringModule(context, { mesh, controlPlane }));
   add(recoveryModule(context, { kubernetes, snapshots }));
-  const departure = add(departureModule(context, { mesh, firewall, controlPlane, kubernetes }));
+  const departure = add(departureModule(context, { mesh, firewall, lan, controlPlane, kubernetes }));
   const status = add(
     statusModule(context, { mesh, firewall, time, controlPlane, kubernetes, images, departure }),
   );

@@ -37,7 +37,7 @@ describe("a delayed trigger", () => {
 });
 
 describe("the firewall's events", () => {
-  it("distinguish the deletion of our table and of the NAT table from other changes", () => {
+  it("distinguish the deletion of our tables and of the NAT table from other changes", () => {
     const filters: ((line: string) => boolean)[] = [];
     const tables: LineTriggers = (accepts) => {
       filters.push(accepts);
@@ -45,14 +45,15 @@ describe("the firewall's events", () => {
     };
     firewallEvents(tables);
     const matches = (line: string) => filters.map((accepts) => accepts(line));
-    expect(matches("delete table inet cluster_os")).to.deep.equal([true, false]);
-    expect(matches("delete table ip nat")).to.deep.equal([false, true]);
+    expect(matches("delete table inet cluster_os")).to.deep.equal([true, false, false]);
+    expect(matches("delete table ip nat")).to.deep.equal([false, true, false]);
+    expect(matches("delete table ip cluster_os_lan")).to.deep.equal([false, false, true]);
     for (const line of [
       "add table inet cluster_os",
       "delete table inet cluster_os2",
       "delete table ip filter",
     ])
-      expect(matches(line), line).to.deep.equal([false, false]);
+      expect(matches(line), line).to.deep.equal([false, false, false]);
   });
 
   it("come from a command that the real nft accepts, and that reports no rules", async function () {

@@ -6,6 +6,7 @@
 export { countOf, describeRule } from "./describe.ts";
 export { differences, isSameOutline, isSameRuleset, type Difference } from "./difference.ts";
 export { evaluateRuleset, type FilterDecision, type Verdict } from "./evaluate.ts";
+export { LAN_ADDRESS_MAP, LAN_TABLE, renderLanTranslation, type LanTranslation } from "./lan-translation.ts";
 export { parseTable, renderRemoval, renderReplacement } from "./nft-json.ts";
 export { planFirewall, type DesiredFirewall } from "./plan-firewall.ts";
 export type { Packet } from "./packet.ts";

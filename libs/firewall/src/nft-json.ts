@@ -70,6 +70,14 @@ export function parseTable(json: string): Ruleset {
   };
 }
 
+const Maps = z.object({ map: z.object({ elem: z.array(z.tuple([z.string(), z.string()])) }) });
+
+/** Parses the output of `nft --json list map` for a map of addresses. */
+export function parseMap(json: string): ReadonlyMap<string, string> {
+  const { nftables } = z.object({ nftables: z.array(z.unknown()) }).parse(JSON.parse(json));
+  return new Map(nftables.flatMap((entry) => Maps.safeParse(entry).data?.map.elem ?? []));
+}
+
 function foreignSettings({
   type,
   prio,

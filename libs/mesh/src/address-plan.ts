@@ -113,6 +113,14 @@ export function podNetwork(plan: AddressPlan, index: number): string {
   });
 }
 
+/**
+ * Returns the address that represents a node's LAN address inside the mesh. It is the network address of the node's pod network,
+ * which no pod gets, and which the mesh already routes to that node and accepts only from it.
+ */
+export function lanAlias(plan: AddressPlan, index: number): string {
+  return formatIpv4(parseNetwork(podNetwork(plan, index)).first);
+}
+
 /** Returns the address of the cluster's DNS service. By convention it is the tenth of the service network. */
 export function dnsAddress(plan: AddressPlan): string {
   return formatIpv4(parseNetwork(plan.services).first + 10);

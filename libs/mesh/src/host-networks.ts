@@ -53,6 +53,26 @@ export function isRoutable(cidr: string): boolean {
   return parseCidr(cidr) !== undefined && !/^(127\.|169\.254\.)/.test(cidr);
 }
 
+/** The next hop of a route. */
+export interface Gateway {
+  readonly device: string;
+  readonly address: string;
+}
+
+/** Lists the gateways in the content of /proc/net/route. Those of default routes come first, by metric. */
+export function parseGateways(table: string): readonly Gateway[] {
+  return table
+    .split("\n")
+    .flatMap((line) => {
+      const [device = "", , gateway = "", , , , metric, mask] = line.trim().split(/\s+/);
+      if (!/^(?!0{8})[0-9A-F]{8}$/i.test(gateway)) return [];
+      const address = formatIpv4(Buffer.from(gateway, "hex").readUInt32LE());
+      return [{ device, address, rank: mask === "00000000" ? Number(metric) : 2 ** 32 }];
+    })
+    .sort((left, right) => left.rank - right.rank)
+    .map(({ device, address }) => ({ device, address }));
+}
+
 /** Parses the format of proc_net(5). Addresses are hexadecimal and little-endian on all supported architectures. */
 function parseRoutes(table: string): readonly HostNetwork[] {
   return table.split("\n").flatMap((line): HostNetwork[] => {

@@ -8,6 +8,7 @@ export {
   decisiveSubnets,
   describeAddressPlan,
   dnsAddress,
+  lanAlias,
   MAX_INDEX,
   meshAddress,
   NoAddressPlanError,
@@ -16,7 +17,14 @@ export {
 } from "./address-plan.ts";
 export * from "./device.ts";
 export { parseEndpoint } from "./endpoint.ts";
-export { hostNetworks, isRoutable, type HostNetwork, type HostNetworkFacts } from "./host-networks.ts";
+export {
+  hostNetworks,
+  isRoutable,
+  parseGateways,
+  type Gateway,
+  type HostNetwork,
+  type HostNetworkFacts,
+} from "./host-networks.ts";
 export { InMemoryWireGuard } from "./in-memory-wireguard.ts";
 export { planRotation, ROTATION_POLICY, type RotationObserved, type RotationPolicy } from "./key-rotation.ts";
 export {

@@ -1,6 +1,7 @@
 import { describeError } from "@cluster-os/std";
 import type { FirewallModule } from "../firewall/module.ts";
 import type { KubernetesModule } from "../kubernetes/module.ts";
+import type { LanModule } from "../lan/module.ts";
 import type { MeshModule } from "../mesh/module.ts";
 import type { Module, ModuleContext } from "../module.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
@@ -14,6 +15,7 @@ const MEMBERSHIP_ENDED: readonly string[] = ["revoked", "identity-yielded", "dis
 interface Dependencies {
   readonly mesh: MeshModule;
   readonly firewall: FirewallModule;
+  readonly lan: LanModule;
   readonly controlPlane: ControlPlane;
   readonly kubernetes: KubernetesModule;
 }
@@ -26,7 +28,7 @@ export interface DepartureModule extends Module {
 /** Stops this node's work when it leaves the cluster or is revoked, or when the cluster merges into another. */
 export function departureModule(context: ModuleContext, modules: Dependencies): DepartureModule {
   const { stopLoops, logger } = context;
-  const { mesh, kubernetes } = modules;
+  const { mesh, lan, kubernetes } = modules;
   const departure = createDeparture(context, modules);
   const stopping = new AbortController();
   const shutdowns: Promise<void>[] = [];
@@ -45,7 +47,7 @@ export function departureModule(context: ModuleContext, modules: Dependencies): 
         stopLoops,
         haltKubernetes: (signal: AbortSignal) =>
           isMerged ? kubernetes.abandon(signal) : kubernetes.halt(signal),
-        stopMesh: mesh.remove,
+        stopMesh: (signal: AbortSignal) => mesh.remove(signal).finally(lan.remove),
         ...(isMerged && { goOver: () => forgetCluster(context) }),
         logger,
       };
@@ -61,7 +63,7 @@ export function departureModule(context: ModuleContext, modules: Dependencies): 
 
 function createDeparture(
   context: ModuleContext,
-  { mesh, firewall, controlPlane, kubernetes }: Dependencies,
+  { mesh, firewall, lan, controlPlane, kubernetes }: Dependencies,
 ): Departure {
   const { self, protocol, feed, view, description, settings, stopLoops, timeouts, clock, logger } = context;
   return new Departure({
@@ -81,6 +83,7 @@ function createDeparture(
     announceDeparture: () => feed({ kind: "leave" }),
     stopMesh: async (signal) => {
       await mesh.remove(signal);
+      await lan.remove();
       await firewall.controller.remove();
     },
     onFinished: context.onDeparture,

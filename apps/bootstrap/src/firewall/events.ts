@@ -1,4 +1,4 @@
-import { TABLE } from "@cluster-os/firewall";
+import { LAN_TABLE, TABLE } from "@cluster-os/firewall";
 import { directoryChanged, programLines, systemUnits, type LineTriggers } from "@cluster-os/host";
 import { anyOf, type Trigger } from "@cluster-os/reconcile";
 import { delayed } from "../triggers.ts";
@@ -18,6 +18,8 @@ export interface FirewallEvents {
   readonly tableDamaged: Trigger;
   /** Fires after iptables' `nat` table was deleted. `filter` does not count, because kube-router may replace it at each sync. */
   readonly podRulesDamaged: Trigger;
+  /** Fires after the table that translates LAN addresses was deleted. */
+  readonly lanTableDamaged: Trigger;
   /** Fires after SSH's configuration has changed or its service has started. */
   readonly sshChanged: Trigger;
 }
@@ -33,6 +35,7 @@ export function firewallEvents(tables: LineTriggers = programLines("nft", NFT_MO
   return {
     tableDamaged: delayed(deleted(`${TABLE.family} ${TABLE.name}`), SETTLE_MS),
     podRulesDamaged: delayed(deleted("ip nat"), SETTLE_MS),
+    lanTableDamaged: delayed(deleted(`${LAN_TABLE.family} ${LAN_TABLE.name}`), SETTLE_MS),
     sshChanged: delayed(ssh, SETTLE_MS),
   };
 }

@@ -1,6 +1,7 @@
 import { RETIRING_ROLES, type KubernetesState, type Retiring } from "@cluster-os/api";
 import type { ClusterConfigFile } from "@cluster-os/config";
 import { serverLimits, type FlushHistory } from "@cluster-os/election";
+import type { NodeDescription } from "@cluster-os/membership";
 import type { HostCapabilities, UnderlayLink } from "../host/inventory.ts";
 import type { DescribedKeys } from "../mesh/keys.ts";
 import { announceLinks } from "../mesh/path-choice.ts";
@@ -34,6 +35,7 @@ export interface Progress {
   readonly retiring?: Retiring | undefined;
   readonly keys: DescribedKeys;
   readonly host: HostState;
+  readonly lan?: NodeDescription["lan"];
 }
 
 /** Builds the description that this node gossips about itself. The protocol adds its own keys. */
@@ -50,6 +52,8 @@ export function describeNode(facts: NodeFacts, progress: Progress) {
     kubernetes: progress.kubernetes,
     version,
     ...progress.keys,
+    // Never absent, or peers would take this node for an older version.
+    lan: progress.lan ?? { addresses: [] },
     ...(config.label !== undefined && { label: config.label }),
     ...(config.zone !== undefined && { zone: config.zone }),
     ...describeHost(facts, progress.host),

@@ -20,11 +20,14 @@ class Node {
   readonly child: ChildProcess;
   readonly api: LocalApiClient;
   readonly exited: Promise<unknown[]>;
+  readonly #root: string;
+  #config = "";
   log = "";
 
-  constructor(root: string) {
+  constructor(root: string, [program, flag]: readonly [string, string] = ["unshare", "--net"]) {
+    this.#root = root;
     const node = [process.execPath, "--conditions=@cluster-os/source", join(import.meta.dirname, "node.ts")];
-    this.child = spawn("unshare", ["--net", ...node, root], { stdio: ["ignore", "pipe", "pipe", "ipc"] });
+    this.child = spawn(program, [flag, ...node, root], { stdio: ["ignore", "pipe", "pipe", "ipc"] });
     this.exited = once(this.child, "exit");
     this.child.on("message", (call) => this.calls.push(call as string));
     for (const output of [this.child.stdout, this.child.stderr])
@@ -44,10 +47,21 @@ class Node {
     await waitFor(async () => (await isDone()) || undefined, { what, timeoutMs, everyMs: 200 });
   }
 
+  /** Replaces the process with a new one in the same namespace. The fakes lose their state, so it does not become ready. */
+  async restart(): Promise<Node> {
+    const next = new Node(this.#root, ["nsenter", `--net=/proc/${this.child.pid}/ns/net`]);
+    await next.until("its namespace", () => next.calls.includes("started"), 120_000);
+    this.child.disconnect();
+    await this.exited;
+    next.child.send(this.#config);
+    return next;
+  }
+
   async start(address: string, config: object): Promise<void> {
     for (const command of ["link set lo up", "link set eth0 up", `address add ${address}/24 dev eth0`])
       await this.run(`ip ${command}`);
-    this.child.send(JSON.stringify(config));
+    this.#config = JSON.stringify(config);
+    this.child.send(this.#config);
     await this.until(
       "the node to be ready",
       async () => (await this.api.status()).kubernetes.state === "ready",
@@ -97,6 +111,7 @@ describe("bootstrap's daemon, on a server and a worker", function () {
       "chrony.observe",
       "firewall.observe",
       "kubernetes.repair",
+      "lan",
       "link.meshMtu",
       "link.observe",
       "names.reconcile",
@@ -125,7 +140,17 @@ describe("bootstrap's daemon, on a server and a worker", function () {
 
   it("restores a deleted firewall table", async () => {
     await worker.run("nft delete table inet cluster_os");
-    await worker.until("the table", async () => (await worker.run("nft list tables")).includes("cluster_os"));
+    await worker.until("the table", async () =>
+      (await worker.run("nft list tables")).includes("inet cluster_os"),
+    );
+  });
+
+  it("translates the other node's LAN address, also after its table was deleted", async () => {
+    const translates = (node: Node, address: string) =>
+      node.until(address, async () => (await node.run("nft list ruleset")).includes(`${address} : `));
+    await Promise.all([translates(server, "192.0.2.2"), translates(worker, "192.0.2.1")]);
+    await worker.run("nft delete table ip cluster_os_lan");
+    await translates(worker, "192.0.2.1");
   });
 
   it("checks the pods' packet rules after the NAT table was deleted", async () => {
@@ -133,6 +158,14 @@ describe("bootstrap's daemon, on a server and a worker", function () {
     worker.calls.length = 0;
     await worker.run("nft delete table ip nat");
     await worker.until("a repair", () => worker.calls.includes("kubernetes.repair(true)"));
+  });
+
+  it("leaves the translation of LAN addresses alone when it restarts", async () => {
+    worker = await worker.restart();
+    nodes.push(worker);
+    await worker.until("a check of the table", () => worker.calls.includes("lan.observe"), 90_000);
+    await delay(3_000);
+    expect(worker.calls).to.not.include("lan.replaceWithText").and.not.include("lan.remove");
   });
 
   it("stops its work when it is revoked, and still reports its status", async () => {
@@ -144,6 +177,7 @@ describe("bootstrap's daemon, on a server and a worker", function () {
       60_000,
     );
     expect(worker.calls).to.include("mesh.remove");
+    expect(await worker.run("nft list tables")).to.not.include("cluster_os_lan");
     expect((await worker.api.status()).name).to.equal(name);
   });
 });

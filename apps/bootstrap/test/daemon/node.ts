@@ -7,6 +7,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { settingsOfFile } from "@cluster-os/api";
 import { parseConfigFile } from "@cluster-os/config";
+import { LAN_TABLE } from "@cluster-os/firewall";
 import { Nftables } from "@cluster-os/firewall/drivers";
 import { agreementKeyFromPrivate } from "@cluster-os/identity";
 import { loadOrCreateKeys } from "@cluster-os/identity/drivers";
@@ -75,6 +76,12 @@ const daemon = await startDaemon({
   chrony: reported("chrony", chrony, ["observe"]),
   firewall: {
     driver: reported("firewall", new Nftables(), ["observe"]),
+    lanDriver: reported("lan", new Nftables({ table: LAN_TABLE }), [
+      "observe",
+      "readMap",
+      "replaceWithText",
+      "remove",
+    ]),
     readFacts: async () => ({ ssh, insideInterfaces: [] }),
     events: firewallEvents(),
   },

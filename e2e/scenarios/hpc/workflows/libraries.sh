@@ -1,13 +1,15 @@
 #!/bin/bash
-# libraries.sh: prints the path of a tar file with requirements.txt installed for the nodes' Python, and builds it unless it is cached.
+# libraries.sh [DIRECTORY]: prints the path of a tar file with requirements.txt installed for the nodes' Python, and builds it unless it is cached.
+# DIRECTORY contains requirements.txt. The default is this script's own.
 # To update the pins:
 #   uv pip compile --python-platform x86_64-manylinux_2_36 --python-version 3.13 --no-header --no-annotate --upgrade requirements.in -o requirements.txt
 set -euo pipefail
-cd "$(dirname "$(readlink -f "$0")")"
+script=$(readlink -f "$0")
+cd "${1:-$(dirname "$script")}"
 umask 022
 
 cache=${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}/workflows
-archive=$cache/$(cat requirements.txt libraries.sh | sha256sum | cut -c1-16).tar
+archive=$cache/$(cat requirements.txt "$script" | sha256sum | cut -c1-16).tar
 
 build() {
   local draft=$cache/draft

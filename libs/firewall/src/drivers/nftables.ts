@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
 import { Timeouts } from "@cluster-os/std";
-import { parseTable, renderRemoval, renderReplacement } from "../nft-json.ts";
+import { parseMap, parseTable, renderRemoval, renderReplacement } from "../nft-json.ts";
 import { TABLE, type Ruleset, type Table } from "../ruleset.ts";
 
 /** nft rejected a command or is not installed. */
@@ -49,21 +49,34 @@ export class Nftables implements FirewallDriver {
     throw new FirewallError(`nft cannot list the table ${name}: ${stderr.trim() || NOT_INSTALLED}`);
   }
 
+  /** Reads one of the table's maps of addresses. It is empty if nft cannot list it. */
+  async readMap(map: string): Promise<ReadonlyMap<string, string>> {
+    const { family, name } = this.#table;
+    const { stdout, exitCode } = await this.#run("--json", "list", "map", family, name, map);
+    return exitCode === 0 ? parseMap(stdout) : new Map<string, string>();
+  }
+
   replace(ruleset: Ruleset): Promise<void> {
-    return this.#load(renderReplacement(this.#table, ruleset));
+    return this.#load(renderReplacement(this.#table, ruleset), "--json");
+  }
+
+  /** Replaces the table atomically with sets and chains in nft's own syntax. */
+  replaceWithText(body: string): Promise<void> {
+    const table = `table ${this.#table.family} ${this.#table.name}`;
+    return this.#load(`add ${table}\ndelete ${table}\n${table} {\n${body}\n}\n`);
   }
 
   remove(): Promise<void> {
-    return this.#load(renderRemoval(this.#table));
+    return this.#load(renderRemoval(this.#table), "--json");
   }
 
   /** Loads the commands from a temporary file, because nft may apply partial input from a pipe. */
-  async #load(json: string): Promise<void> {
+  async #load(commands: string, ...flags: readonly string[]): Promise<void> {
     const directory = await mkdtemp(join(tmpdir(), "cluster-os-firewall-"));
     try {
-      const path = join(directory, "ruleset.json");
-      await writeFile(path, json, { mode: 0o600 });
-      const { exitCode, stderr } = await this.#run("--json", "--file", path);
+      const path = join(directory, "ruleset");
+      await writeFile(path, commands, { mode: 0o600 });
+      const { exitCode, stderr } = await this.#run(...flags, "--file", path);
       if (exitCode !== 0)
         throw new FirewallError(
           `nft rejected the rules, and nothing was changed: ${stderr.trim() || NOT_INSTALLED}`,

@@ -45,6 +45,13 @@ export const NodeDescription = z.object({
   serverLimits: z.array(Word).max(16).exactOptional(),
   /** Its addresses by the kind of link, without zones. Only a node that has WiFi announces them. */
   links: z.object({ wired: z.array(Word).max(8), wireless: z.array(Word).max(8) }).exactOptional(),
+  /**
+   * Its IPv4 addresses on the LAN, and whether the first is reachable through the mesh, which it does not
+   * know yet while it starts. Older versions report nothing.
+   */
+  lan: z
+    .object({ addresses: z.array(Word).max(8), isTranslated: z.boolean().exactOptional() })
+    .exactOptional(),
   /** It bootstrapped the cluster with a version that replaces unfit servers. */
   replacesUnfitServers: z.boolean().exactOptional(),
 });

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { hostNetworks, type HostNetwork } from "../host-networks.ts";
+import { hostNetworks, parseGateways, type Gateway, type HostNetwork } from "../host-networks.ts";
 
 /** With systemd-resolved, the first file names only the local stub, and the second one has the real name servers. */
 const RESOLV_CONFS = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"];
@@ -14,6 +14,11 @@ export function readHostNetworks(): readonly HostNetwork[] {
     routeTable: readOrEmpty("/proc/net/route"),
     resolvConf: RESOLV_CONFS.map(readOrEmpty).join("\n"),
   });
+}
+
+/** Reads the gateways of the main routing table, without starting a process. */
+export function readGateways(): readonly Gateway[] {
+  return parseGateways(readOrEmpty("/proc/net/route"));
 }
 
 function readOrEmpty(path: string): string {
