@@ -149,6 +149,9 @@ spec:
                       spawner: kubernetes
                       cpus: 1
                       memory: 1Gi
+                      max:
+                        cpus: 256
+                        memory: 1Ti
                     - name: slurm
                       displayName: SLURM job
                       description: A notebook server in a SLURM job, with sbatch and srun in its terminal.
@@ -156,6 +159,11 @@ spec:
                       cpus: 1
                       memory: 512Mi
                       timeLimit: 8h
+                      max:
+                        cpus: 256
+                        memory: 1Ti
+                        gpus: 8
+                        timeLimit: 24h
                   description: What users can start. The first profile is preselected.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
@@ -227,6 +235,38 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches(r"^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$") && duration(self) >= duration("60s")
                             message: timeLimit must be at least one minute, in hours, minutes and seconds, for example 30m or 8h
+                      max:
+                        description: Lets users choose their server's size, up to these values and to what one node has. If absent, the size is fixed.
+                        type: object
+                        properties:
+                          cpus:
+                            description: "The most CPUs. Default: the profile's."
+                            type: integer
+                            minimum: 1
+                            maximum: 4096
+                            format: int64
+                          memory:
+                            description: "The most memory. Default: the profile's."
+                            type: string
+                            minLength: 1
+                            maxLength: 8
+                            x-kubernetes-validations:
+                              - rule: self.matches(r"^[1-9][0-9]{0,5}(Mi|Gi|Ti)$")
+                                message: a size is a whole number with Mi, Gi or Ti, for example 50Gi
+                          gpus:
+                            description: "The most GPUs. Default: the profile's."
+                            type: integer
+                            minimum: 0
+                            maximum: 64
+                            format: int64
+                          timeLimit:
+                            description: "The longest time. Default: the profile's."
+                            type: string
+                            minLength: 2
+                            maxLength: 24
+                            x-kubernetes-validations:
+                              - rule: self.matches(r"^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$") && duration(self) >= duration("60s")
+                                message: max.timeLimit must be at least one minute, in hours, minutes and seconds, for example 30m or 8h
                       image:
                         description: "Container image with jupyterhub-singleuser. Default: the image of the package. Only with the spawner kubernetes."
                         type: string
@@ -243,6 +283,8 @@ spec:
                         message: partition needs the spawner slurm
                       - rule: "!has(self.image) || self.spawner == 'kubernetes'"
                         message: image needs the spawner kubernetes
+                      - rule: "!has(self.max) || ((!has(self.max.cpus) || self.cpus <= self.max.cpus) && (!has(self.max.gpus) || !has(self.gpus) || self.gpus <= self.max.gpus) && (!has(self.max.memory) || !quantity(self.max.memory).isLessThan(quantity(self.memory))) && (!has(self.max.timeLimit) || !has(self.timeLimit) || duration(self.timeLimit) <= duration(self.max.timeLimit)))"
+                        message: a value in max is below the profile's own; raise it, or lower the profile's cpus, memory, gpus or timeLimit
                 culling:
                   default:
                     idleTimeout: 1h
@@ -292,6 +334,9 @@ spec:
                     spawner: kubernetes
                     cpus: 1
                     memory: 1Gi
+                    max:
+                      cpus: 256
+                      memory: 1Ti
                   - name: slurm
                     displayName: SLURM job
                     description: A notebook server in a SLURM job, with sbatch and srun in its terminal.
@@ -299,6 +344,11 @@ spec:
                     cpus: 1
                     memory: 512Mi
                     timeLimit: 8h
+                    max:
+                      cpus: 256
+                      memory: 1Ti
+                      gpus: 8
+                      timeLimit: 24h
                 culling:
                   idleTimeout: 1h
             status:

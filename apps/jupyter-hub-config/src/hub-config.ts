@@ -12,8 +12,15 @@ import {
   type JupyterSpawner,
 } from "@cluster-os/api";
 
+export interface HubSharing {
+  /** Whether the sharing mode is Pool. Pods then request all the memory that they may use. */
+  readonly isPooled?: boolean;
+  /** Whether pods borrow from SLURM, so that its free resources are also theirs. */
+  readonly podsBorrow?: boolean;
+}
+
 /** What the hub needs to know about the cluster. */
-export interface HubSite {
+export interface HubSite extends HubSharing {
   /** The image of pod profiles that name none. */
   readonly notebookImage: string;
   readonly accountsUrl: string;
@@ -33,6 +40,8 @@ export interface HubProfile {
   readonly partition?: string;
   readonly timeLimitSeconds?: number;
   readonly image?: string;
+  /** The most that a user may choose. Absent if the size is fixed. */
+  readonly max?: Partial<Pick<HubProfile, "cpus" | "memoryMiB" | "gpus" | "timeLimitSeconds">>;
 }
 
 export interface HubOidc {
@@ -64,6 +73,7 @@ export function hubConfig(spec: JupyterHubSpec, site: HubSite): HubConfig {
     accountsUrl: site.accountsUrl,
     hubConnectUrl: site.hubConnectUrl,
     slurmRestUrl: site.slurmRestUrl,
+    ...(site.isPooled === true && { isPooled: true, podsBorrow: site.podsBorrow === true }),
     nodeSelector: { [JUPYTER_LABEL]: JUPYTER_LABEL_VALUE, [STORAGE_LABEL]: STORAGE_LABEL_VALUE },
     profiles: spec.profiles.map(hubProfile),
     ...(spec.culling.disabled !== true && {
@@ -85,25 +95,42 @@ export function hubConfig(spec: JupyterHubSpec, site: HubSite): HubConfig {
 }
 
 function hubProfile(profile: JupyterProfile): HubProfile {
-  const { name, partition, timeLimit, image } = profile;
-  const bytes = storageBytes(profile.memory);
-  if (bytes === undefined) {
-    throw new Error(`memory of the profile ${name} is "${profile.memory}"; use a size such as 4Gi`);
-  }
+  const { name, partition, max, timeLimit = max?.timeLimit, image } = profile;
   return {
     name,
     displayName: profile.displayName ?? name,
     description: profile.description ?? "",
     spawner: profile.spawner,
     cpus: profile.cpus,
-    memoryMiB: Math.ceil(bytes / 2 ** 20),
+    memoryMiB: mebibytes(`memory of the profile ${name}`, profile.memory),
     gpus: profile.gpus ?? 0,
     ...(partition !== undefined && { partition }),
     ...(timeLimit !== undefined && {
       timeLimitSeconds: seconds(`timeLimit of the profile ${name}`, timeLimit),
     }),
     ...(image !== undefined && { image }),
+    ...(max && { max: hubMaximum(name, max) }),
   };
+}
+
+function hubMaximum(
+  name: string,
+  { cpus, memory, gpus, timeLimit }: NonNullable<JupyterProfile["max"]>,
+): NonNullable<HubProfile["max"]> {
+  return {
+    ...(cpus !== undefined && { cpus }),
+    ...(memory !== undefined && { memoryMiB: mebibytes(`max.memory of the profile ${name}`, memory) }),
+    ...(gpus !== undefined && { gpus }),
+    ...(timeLimit !== undefined && {
+      timeLimitSeconds: seconds(`max.timeLimit of the profile ${name}`, timeLimit),
+    }),
+  };
+}
+
+function mebibytes(field: string, text: string): number {
+  const bytes = storageBytes(text);
+  if (bytes === undefined) throw new Error(`${field} is "${text}"; use a size such as 4Gi`);
+  return Math.ceil(bytes / 2 ** 20);
 }
 
 function seconds(field: string, text: string): number {

@@ -44,6 +44,13 @@ describe("the hub's configuration", () => {
     expectGolden("full", spec);
   });
 
+  it("limits a profile without a time limit to the longest time", () => {
+    const spec = JupyterHubSpec.parse({
+      profiles: [{ name: "a", spawner: "slurm", max: { timeLimit: "2h" } }],
+    });
+    expect(hubConfig(spec, SITE).profiles[0]).to.include({ timeLimitSeconds: 7200 });
+  });
+
   it("names the field that cannot be converted", () => {
     const spec = { ...JUPYTERHUB_DEFAULTS, culling: { idleTimeout: "soon" } };
     expect(() => hubConfig(spec, SITE)).to.throw(/culling.idleTimeout is "soon"/);

@@ -78,6 +78,15 @@ describe("the Helm chart jupyterhub", function () {
     });
   }
 
+  it("protects the hub and the proxy from the OOM killer in the pool", async () => {
+    const sharing = { isPooled: true, podsBorrow: true };
+    const pooled = await render(chartValues(spec, IMAGES, Timeouts.DEFAULT, undefined, sharing));
+    for (const name of ["hub", "proxy"]) {
+      expect(pooled.pod(name)?.priorityClassName).to.equal("system-node-critical");
+      expect(rendered.pod(name)?.priorityClassName).to.equal("system-cluster-critical");
+    }
+  });
+
   it("renders by hand with only the two tags", async () => {
     const { config } = await render({
       hub: { image: { tag: "a" } },

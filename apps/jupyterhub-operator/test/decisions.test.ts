@@ -17,6 +17,7 @@ import { finding } from "../src/objects.ts";
 import { podProblem, type Pod } from "../src/pods.ts";
 import { differences } from "../src/release/drift.ts";
 import { planRelease, retryDelayMs } from "../src/release/plan.ts";
+import { hubSharing } from "../src/release/sharing.ts";
 
 const NOW = Date.parse("2026-01-01T00:00:00Z");
 const at = (ms: number) => new Date(NOW + ms).toISOString();
@@ -178,6 +179,14 @@ describe("the JupyterHub", () => {
     expect(findUse([hub({ servers: 0 })])).to.equal(undefined);
     expect(findUse([hub({ servers: 2 })])).to.equal("2 notebook servers");
     expect(findUse([hub({}, JUPYTERHUB_DEFAULTS, 2)])).to.contain("changed spec");
+  });
+
+  it("lets pods borrow only with Pool and without a percentage", () => {
+    const status = { sharing: "Pool" } as const;
+    expect(hubSharing(undefined)).to.deep.equal({});
+    expect(hubSharing({ status: { sharing: "Fixed" } })).to.deep.equal({});
+    expect(hubSharing({ status })).to.deep.equal({ isPooled: true, podsBorrow: true });
+    expect(hubSharing({ status, spec: { resources: { cpuPercent: 50 } } })).to.include({ podsBorrow: false });
   });
 
   it("rejects a field of the other spawner", () => {

@@ -4,10 +4,12 @@ import { join } from "node:path";
 import {
   clusterUserObject,
   findCondition,
+  JUPYTERHUB_API_VERSION,
   JUPYTERHUB_HUB_USER,
   JUPYTERHUB_NAMESPACE as namespace,
   JUPYTERHUB_OPERATOR_USER,
   JUPYTERHUB_REDEPLOY_ANNOTATION,
+  JupyterHubSpec,
 } from "@cluster-os/api";
 import { KubeClient, RESOURCES, type Resource } from "@cluster-os/kube";
 import { KubeMetrics } from "@cluster-os/kube/metrics";
@@ -182,6 +184,12 @@ describe("the release, with helm and a real API server", function () {
 
   it("creates the default JupyterHub, and releases it once storage is mounted", async () => {
     await reaches("Released", "WaitingForStorage");
+    const input = { apiVersion: JUPYTERHUB_API_VERSION, kind: "SlurmCluster", metadata: HUB, spec: {} };
+    requireKubectlSuccess(await api.kubectl(["create", "-f", "-"], { input }));
+    const pool = '--patch={"status":{"sharing":"Pool"}}';
+    requireKubectlSuccess(
+      await api.kubectl(["patch", "slurmcluster/default", "--subresource=status", "--type=merge", pool]),
+    );
     const lastTransitionTime = "2026-01-01T00:00:00Z";
     const status = {
       jupyter: { frontDoor: "Off", operatorImage: IMAGES.operatorImage },
@@ -196,6 +204,18 @@ describe("the release, with helm and a real API server", function () {
     await reaches("Released", "Deployed");
     await reaches("Drifted", "InSync");
     firstSecret = await secret();
+    expect((await admin.get(RESOURCES.configMap, own)).data?.["cluster-os.json"]).to.contain(
+      '"podsBorrow":true',
+    );
+  });
+
+  it("rejects a maximum below the profile's size", async () => {
+    const size = { cpus: 2, memory: "2Gi", gpus: 1, timeLimit: "2h" };
+    for (const max of [{ cpus: 1 }, { memory: "900Mi" }, { gpus: 0 }, { timeLimit: "90m" }]) {
+      const spec = { profiles: [{ name: "a", spawner: "slurm", ...size, max }] };
+      expect(await edit(spec).then(() => "accepted", String)).to.contain("a value in max is below");
+      expect(JupyterHubSpec.safeParse(spec).error?.message).to.contain("a value in max is below");
+    }
   });
 
   describe("the hub's pods", () => {

@@ -5,7 +5,7 @@ import { execa } from "execa";
 import type { Actions } from "./actions.ts";
 import { authorized, type HttpResponse } from "./http.ts";
 import type { Session } from "./login.ts";
-import type { StartResult } from "./servers.ts";
+import type { StartRequest, StartResult } from "./servers.ts";
 
 /** Runs this host's programs in another network namespace, as the lab's laptop does. */
 export interface Runner {
@@ -98,17 +98,18 @@ export class HubUser {
     return this.#client.call("request", { url: this.#hub + path, headers: { cookie: this.#session.cookie } });
   }
 
-  tryStart(profile: string): Promise<StartResult> {
+  tryStart(profile: string, size?: StartRequest["size"]): Promise<StartResult> {
     return this.#client.call("start", {
       hub: this.#hub,
       user: this.name,
       token: this.#session.token,
       profile,
+      size,
     });
   }
 
-  async start(profile: string): Promise<void> {
-    const { isReady, message } = await this.tryStart(profile);
+  async start(profile: string, size?: StartRequest["size"]): Promise<void> {
+    const { isReady, message } = await this.tryStart(profile, size);
     if (!isReady) throw new Error(`the profile ${profile} did not start for ${this.name}: ${message}`);
   }
 

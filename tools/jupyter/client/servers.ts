@@ -5,6 +5,8 @@ export interface StartRequest {
   readonly user: string;
   readonly token: string;
   readonly profile: string;
+  /** The options cpus, memory, gpus and timeLimit. */
+  readonly size?: Readonly<Record<string, string | number>> | undefined;
 }
 
 /** `message` is the hub's last message to the user. */
@@ -14,10 +16,15 @@ export interface StartResult {
 }
 
 /** Starts the user's server and follows its progress to the end. */
-export async function start({ hub, user, token, profile }: StartRequest): Promise<StartResult> {
+export async function start({ hub, user, token, profile, size }: StartRequest): Promise<StartResult> {
   const url = `${hub}/hub/api/users/${user}/server`;
   const headers = authorized(token);
-  const { status, text } = await request({ url, headers, method: "POST", body: JSON.stringify({ profile }) });
+  const { status, text } = await request({
+    url,
+    headers,
+    method: "POST",
+    body: JSON.stringify({ profile, ...size }),
+  });
   if (status >= 300) return { isReady: false, message: `${status} ${text}` };
   const progress = await request({ url: `${url}/progress`, headers });
   const last = progress.text.split("\n").findLast((line) => line.startsWith("data:"));

@@ -17,6 +17,15 @@ class Model(BaseModel):
     model_config = ConfigDict(alias_generator=to_camel, frozen=True)
 
 
+class Maximum(Model):
+    """The most that a user may choose. None means the profile's own value."""
+
+    cpus: int | None = None
+    memory_mib: int | None = Field(default=None, alias="memoryMiB")
+    gpus: int | None = None
+    time_limit_seconds: int | None = None
+
+
 class Profile(Model):
     name: str
     display_name: str
@@ -28,6 +37,8 @@ class Profile(Model):
     partition: str | None = None
     time_limit_seconds: int | None = None
     image: str | None = None
+    #: None if the size is fixed.
+    max: Maximum | None = None
 
 
 class Oidc(Model):
@@ -51,6 +62,8 @@ class HubConfig(Model):
     profiles: list[Profile] = Field(min_length=1)
     idle_timeout_seconds: int | None = None
     oidc: Oidc | None = None
+    is_pooled: bool = False
+    pods_borrow: bool = False
 
 
 def read_config(path: Path) -> HubConfig:

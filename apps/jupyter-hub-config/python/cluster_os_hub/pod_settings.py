@@ -4,9 +4,12 @@ from typing import Any
 
 from .backend import Launch
 from .cluster import Cluster
+from .config import Profile
 
 PORT = 8888
 MIB = 2**20
+#: The request of a notebook that shares its CPU. Notebooks are idle most of the time.
+SHARED_CPU = 0.05
 
 
 def account_annotations(name: str, launch: Launch) -> dict[str, str]:
@@ -19,6 +22,13 @@ def account_annotations(name: str, launch: Launch) -> dict[str, str]:
         ),
         "cluster-os.dev/group": f"root:x:0:\nnogroup:x:65534:\n{name}:x:{uid}:\n",
     }
+
+
+def pod_requests(profile: Profile, is_pooled: bool) -> tuple[float, int]:
+    """The CPUs and bytes of memory to request. A fixed split leaves pods little room, so they overbook it."""
+    if not is_pooled:
+        return profile.cpus / 4, profile.memory_mib * MIB // 2
+    return SHARED_CPU if profile.cpus == 1 else float(profile.cpus), profile.memory_mib * MIB
 
 
 def pod_settings(cluster: Cluster, launch: Launch) -> dict[str, Any]:
@@ -62,6 +72,7 @@ def pod_settings(cluster: Cluster, launch: Launch) -> dict[str, Any]:
         container["command"] = [f"{tree}/bin/python", "-I", "-m", "cluster_os_hub.server"]
     gpus = {"nvidia.com/gpu": str(profile.gpus)} if profile.gpus else {}
     deadline = {"activeDeadlineSeconds": profile.time_limit_seconds} if profile.time_limit_seconds else {}
+    cpu_request, memory_request = pod_requests(profile, cluster.config.is_pooled)
     return {
         "image": profile.image or cluster.config.notebook_image,
         "image_pull_policy": "IfNotPresent",
@@ -74,11 +85,10 @@ def pod_settings(cluster: Cluster, launch: Launch) -> dict[str, Any]:
         "allow_privilege_escalation": False,
         "pod_security_context": identity | {"seccompProfile": {"type": "RuntimeDefault"}},
         "container_security_context": identity | {"capabilities": {"drop": ["ALL"]}},
-        # Notebooks are idle most of the time, and a small node has less than one CPU for users' pods.
         "cpu_limit": float(profile.cpus),
-        "cpu_guarantee": profile.cpus / 4,
+        "cpu_guarantee": cpu_request,
         "mem_limit": profile.memory_mib * MIB,
-        "mem_guarantee": profile.memory_mib * MIB // 2,
+        "mem_guarantee": memory_request,
         "extra_resource_limits": gpus,
         "volumes": volumes,
         "volume_mounts": mounts,

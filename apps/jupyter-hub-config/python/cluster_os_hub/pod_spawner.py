@@ -21,6 +21,9 @@ from .web_client import TIMEOUT_SCALE, Unavailable
 ADMISSION_SECONDS = 10 * TIMEOUT_SCALE
 #: A pod that was just stopped may still hold the room that this one needs.
 SCHEDULING_SECONDS = 20 * TIMEOUT_SCALE
+#: How long slurm-operator may take to report on a pod's loan, including its own failover.
+LOAN_REPORT_SECONDS = 120 * TIMEOUT_SCALE
+WAITING_FOR_LOAN, NO_NODE_FOR_LOAN = "WaitingForLoan", "NoNodeForLoan"
 IMAGE_ERRORS = ("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull")
 
 
@@ -41,6 +44,7 @@ class PodSpawner(KubeSpawner):
         self.pod_name: str = state.get("pod", fresh)
         self._environment: dict[str, str] = {}
         self._created = False
+        self._loan_event: Any = None
         self._began = time.monotonic()
 
     def saved(self) -> dict[str, Any]:
@@ -55,7 +59,10 @@ class PodSpawner(KubeSpawner):
         pod = await self._read()
         if pod is None or pod.metadata.deletion_timestamp:
             raise SpawnFailure("The pod was deleted while it started. Try again.")
-        progress = pod_progress(pod, time.monotonic() - self._began)
+        for condition in pod.status.conditions or []:
+            if condition.type == "PodScheduled" and condition.status == "False":
+                return await self._wait_for_room(condition.message)
+        progress = pod_progress(pod)
         return progress if progress.url or not pod.spec.node_name else await self._with_warning(progress)
 
     async def is_alive(self) -> bool:
@@ -96,29 +103,54 @@ class PodSpawner(KubeSpawner):
     async def _read(self) -> Any:
         return await _unless_missing(self.api.read_namespaced_pod(self.pod_name, self.namespace))
 
+    async def _events(self, *filters: str) -> list[Any]:
+        selector = ",".join([f"involvedObject.name={self.pod_name}", "reason!=FailedScheduling", *filters])
+        found = await _unless_missing(self.api.list_namespaced_event(self.namespace, field_selector=selector))
+        return sorted(found.items, key=_last_seen) if found else []
+
+    async def _wait_for_room(self, reason: str) -> Progress:
+        # The last event is remembered, because events expire.
+        for event in await self._events():
+            if event.reason in (WAITING_FOR_LOAN, NO_NODE_FOR_LOAN):
+                self._loan_event = event
+        limit = LOAN_REPORT_SECONDS if self._cluster.config.pods_borrow else SCHEDULING_SECONDS
+        progress = unscheduled_progress(reason, self._loan_event, time.monotonic() - self._began > limit)
+        await asyncio.sleep(1)
+        return progress
+
     async def _with_warning(self, progress: Progress) -> Progress:
         """Only events show why a scheduled pod does not start, for example a failed mount."""
         if time.monotonic() - self._began < SCHEDULING_SECONDS:
             return progress
         await asyncio.sleep(1)
-        selector = f"involvedObject.name={self.pod_name},type=Warning,reason!=FailedScheduling"
-        found = await _unless_missing(self.api.list_namespaced_event(self.namespace, field_selector=selector))
-        return (
-            Progress(f"{progress.message} {found.items[-1].message}") if found and found.items else progress
+        warnings = await self._events("type=Warning", f"reason!={NO_NODE_FOR_LOAN}")
+        return Progress(f"{progress.message} {warnings[-1].message}") if warnings else progress
+
+
+def _last_seen(event: Any) -> Any:
+    repeated = event.series and event.series.last_observed_time
+    return repeated or event.last_timestamp or event.event_time or event.metadata.creation_timestamp
+
+
+def unscheduled_progress(reason: str, loan_event: Any, is_overdue: bool) -> Progress:
+    """A pod waits for its loan as a job waits in the queue. Raises SpawnFailure if it gets none."""
+    if loan_event is not None and loan_event.reason == WAITING_FOR_LOAN:
+        return Progress(loan_event.message)
+    if loan_event is not None:
+        raise SpawnFailure(
+            f"No node has enough CPUs and memory for this server. Choose a smaller size. {loan_event.message}"
         )
+    if is_overdue:
+        raise SpawnFailure(
+            "No node has room for this server. Choose a smaller size, or try again later. "
+            f"Kubernetes says: {reason}"
+        )
+    return Progress("Waiting for a node with enough room.")
 
 
-def pod_progress(pod: Any, age_seconds: float) -> Progress:
+def pod_progress(pod: Any) -> Progress:
     """Raises SpawnFailure if the pod will not start."""
     status = pod.status
-    for condition in status.conditions or []:
-        if condition.type == "PodScheduled" and condition.status == "False":
-            if age_seconds > SCHEDULING_SECONDS:
-                raise SpawnFailure(
-                    "No node has room for this profile. Choose a smaller one, or try again later. "
-                    f"Kubernetes says: {condition.message}"
-                )
-            return Progress("Waiting for a node with enough room.")
     for container in status.container_statuses or []:
         waiting, ended = container.state.waiting, container.state.terminated
         if waiting and waiting.reason in IMAGE_ERRORS:
@@ -129,7 +161,7 @@ def pod_progress(pod: Any, age_seconds: float) -> Progress:
         if waiting and waiting.reason in ("CreateContainerConfigError", "RunContainerError"):
             raise SpawnFailure(f"The container cannot start: {waiting.message or waiting.reason}")
         if ended and ended.reason == "OOMKilled":
-            raise SpawnFailure("The server ran out of memory while it started. Choose a larger profile.")
+            raise SpawnFailure("The server ran out of memory while it started. Choose a larger size.")
         if ended:
             detail = (ended.message or "").strip()[-1000:] or f"It exited with status {ended.exit_code}."
             raise SpawnFailure(f"The server ended while it started. {detail}")

@@ -1,45 +1,22 @@
-"""The form that offers the profiles, and the user's choice."""
+"""Describes profiles, and finds the one that a user chose."""
 
 from collections.abc import Mapping, Sequence
 
-from markupsafe import Markup
-
 from .backend import SpawnFailure
 from .config import Profile
-
-CHOICE = Markup(
-    '<label class="list-group-item d-flex gap-3">'
-    '<input class="form-check-input flex-shrink-0" type="radio" name="profile"'
-    ' id="profile-{name}" value="{name}"{checked}>'
-    "<span><strong>{title}</strong>"
-    '<span class="d-block">{description}</span>'
-    '<small class="text-body-secondary">{summary}</small></span></label>'
-)
+from .sizes import sized_profile
 
 
-def profile_form(profiles: Sequence[Profile]) -> str:
-    choices = (
-        CHOICE.format(
-            name=profile.name,
-            checked=" checked" if index == 0 else "",
-            title=profile.display_name,
-            description=profile.description,
-            summary=summary(profile),
-        )
-        for index, profile in enumerate(profiles)
-    )
-    return str(Markup('<div class="list-group">{}</div>').format(Markup().join(choices)))
+def size_text(cpus: int, mib: int, gpus: int) -> str:
+    memory = f"{mib / 1024:g} GiB" if mib >= 1024 and mib % 256 == 0 else f"{mib} MiB"
+    return ", ".join([_count(cpus, "CPU"), memory, *([_count(gpus, "GPU")] if gpus else [])])
 
 
 def summary(profile: Profile) -> str:
-    mib = profile.memory_mib
     parts = [
         "SLURM job" if profile.spawner == "slurm" else "Kubernetes pod",
-        _count(profile.cpus, "CPU"),
-        f"{mib // 1024} GiB" if mib % 1024 == 0 else f"{mib} MiB",
+        size_text(profile.cpus, profile.memory_mib, profile.gpus),
     ]
-    if profile.gpus:
-        parts.append(_count(profile.gpus, "GPU"))
     if profile.partition:
         parts.append(f"partition {profile.partition}")
     if profile.time_limit_seconds:
@@ -50,11 +27,11 @@ def summary(profile: Profile) -> str:
 
 
 def chosen_profile(profiles: Sequence[Profile], options: Mapping[str, object]) -> Profile:
-    """The profile that the options name, or else the first."""
+    """The profile that the options name, or else the first, with the size that they choose."""
     name = options.get("profile", profiles[0].name)
     for profile in profiles:
         if profile.name == name:
-            return profile
+            return sized_profile(profile, options)
     names = ", ".join(profile.name for profile in profiles)
     raise SpawnFailure(f'There is no profile "{str(name)[:64]}". Choose one of: {names}.')
 

@@ -6,6 +6,7 @@ from typing import Any
 from urllib.parse import quote
 
 from .accounts import Accounts
+from .capacity import Node
 from .web_client import Unavailable, request
 
 API = "/slurm/v0.0.42"
@@ -79,6 +80,9 @@ class SlurmRest:
         for result in (await self._about_job("DELETE", job_id)).get("status") or []:
             if result["error"]["code"] not in (0, INVALID_JOB_ID, ALREADY_DONE):
                 raise Unavailable(result["error"]["message"])
+
+    async def nodes(self) -> list[Node]:
+        return [Node.parse(node) for node in (await self._read("/nodes/"))["nodes"]]
 
     async def node_address(self, name: str) -> str:
         return str((await self._read(f"/node/{quote(name, safe='')}"))["nodes"][0]["address"])

@@ -77,7 +77,7 @@ def job_progress(job: Job) -> str:
         if job.reason in HOPELESS:
             raise SpawnFailure(
                 f"The SLURM job cannot start, because {HOPELESS[job.reason]} ({job.reason}). "
-                "Choose another profile, or ask an administrator."
+                "Choose another size or profile, or ask an administrator."
             )
         return f"Job {job.id} is waiting in the queue{'' if job.reason == 'None' else f' ({job.reason})'}."
     if job.is_alive:
@@ -167,7 +167,7 @@ class SlurmSpawner:
         except Rejected as error:
             raise SpawnFailure(
                 f"SLURM refused the job: {error}. It asked for: {summary(launch.profile)}. "
-                "Choose another profile, or ask an administrator."
+                "Choose another size or profile, or ask an administrator."
             ) from None
         self._submissions += 1
         return f"Submitted job {self._job_id}."

@@ -2,17 +2,21 @@
 
 import asyncio
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable, Callable
+from datetime import UTC, datetime
 from typing import Any
 
 from jupyterhub.spawner import Spawner
 from traitlets import Instance
 
+from .accounts import Refused
 from .backend import Backend, Launch, Progress, SpawnFailure
 from .cluster import Cluster
 from .config import TRIAL_SERVER, Profile
+from .form import form_options, start_form
 from .pod_spawner import PodSpawner
-from .profiles import chosen_profile, profile_form
+from .profiles import chosen_profile
+from .slurm_rest import SlurmRest
 from .slurm_spawner import SlurmSpawner
 from .web_client import TIMEOUT_SCALE, Unavailable, request
 
@@ -24,6 +28,10 @@ ANSWER_SECONDS = 300 * TIMEOUT_SCALE
 #: How long a start waits for a service that does not respond. A failover takes less.
 OUTAGE_SECONDS = 180 * TIMEOUT_SCALE
 ACCOUNT_SECONDS = 60 * TIMEOUT_SCALE
+#: How long the start form waits for SLURM's figures.
+FORM_SECONDS = 2 * TIMEOUT_SCALE
+#: Enough for a server without a kernel.
+TRIAL_MEMORY_MIB = 384
 
 #: The event loop holds only weak references to tasks.
 _removals: set[asyncio.Task[None]] = set()
@@ -34,17 +42,34 @@ def pause_seconds(waited_seconds: float) -> float:
     return min(TIMEOUT_SCALE, max(0.1, waited_seconds / 20))
 
 
+def trial_profile(profile: Profile) -> Profile:
+    """A trial is small, to leave room for users, and expires if the operator dies."""
+    seconds = min(profile.time_limit_seconds or 2 * TRIAL_SECONDS, 2 * TRIAL_SECONDS)
+    mib = profile.memory_mib if profile.image else min(profile.memory_mib, TRIAL_MEMORY_MIB)
+    return profile.model_copy(update={"cpus": 1, "memory_mib": mib, "time_limit_seconds": seconds})
+
+
 class ClusterSpawner(Spawner):
     cluster = Instance(Cluster).tag(config=True)
 
     backend: Backend | None = None
     _message = ""
 
-    def _options_form_default(self) -> str:
-        return profile_form(self.cluster.config.profiles)
+    def _options_form_default(self) -> Callable[["ClusterSpawner"], Awaitable[str]]:
+        """JupyterHub calls a function for each view of the page."""
+        return ClusterSpawner._render_form
+
+    async def _render_form(self) -> str:
+        slurm = SlurmRest(self.cluster.config.slurm_rest_url, self.cluster.accounts, self.user.name)
+        try:
+            nodes = await asyncio.wait_for(slurm.nodes(), FORM_SECONDS)
+        except (Unavailable, Refused, TimeoutError) as error:
+            self.log.warning("The start form cannot show what is free: %r", error)
+            nodes = None
+        return start_form(self.cluster.config, nodes, datetime.now(UTC))
 
     def options_from_form(self, form: dict[str, list[str]]) -> dict[str, str]:
-        return {"profile": form["profile"][0]} if form.get("profile") else {}
+        return form_options(form)
 
     def apply_user_options(self, spawner: Spawner, options: dict[str, object]) -> None:
         if self.name not in ("", TRIAL_SERVER):
@@ -68,16 +93,14 @@ class ClusterSpawner(Spawner):
         profile = chosen_profile(self.cluster.config.profiles, self.user_options)
         limit = START_SECONDS
         if self.name == TRIAL_SERVER:
-            # The trial expires if the operator dies. A short job is also scheduled sooner.
-            seconds = min(profile.time_limit_seconds or 2 * TRIAL_SECONDS, 2 * TRIAL_SECONDS)
-            profile, limit = profile.model_copy(update={"time_limit_seconds": seconds}), TRIAL_SECONDS
+            profile, limit = trial_profile(profile), TRIAL_SECONDS
         try:
             async with asyncio.timeout(limit):
                 return await self._start(profile)
         except TimeoutError:
             raise SpawnFailure(
                 f"The server did not start within {limit // 60} minutes. {self._message} "
-                "Try again later, or choose a smaller profile."
+                "Try again later, or choose a smaller size."
             ) from None
 
     async def _start(self, profile: Profile) -> str:

@@ -17,5 +17,7 @@ PROFILES = [
 @pytest.fixture(scope="session")
 def hub(tmp_path_factory):
     """Shared by the tests, each of which has its own users."""
-    with closing(Hub(tmp_path_factory.mktemp("hub"), profiles=PROFILES)) as running:
+    with closing(
+        Hub(tmp_path_factory.mktemp("hub"), profiles=PROFILES, isPooled=True, podsBorrow=True)
+    ) as running:
         yield running.wait()

@@ -108,9 +108,9 @@ class Hub:
         for mock in (self.slurm, self.kubernetes, self.accounts):
             mock.close()
 
-    def api(self, method, path, body=None):
+    def api(self, method, path, body=None, **options):
         headers = {"Authorization": f"token {OPERATOR_TOKEN}"}
-        return requests.request(method, f"{self.url}/hub/api{path}", json=body, headers=headers)
+        return requests.request(method, f"{self.url}/hub/api{path}", json=body, headers=headers, **options)
 
     def outcome(self, name, server="server"):
         """The last progress event of a start."""

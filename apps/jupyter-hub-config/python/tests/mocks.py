@@ -10,11 +10,14 @@ import subprocess
 import threading
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from urllib.parse import urlsplit
 
 HUB_TOKEN = "service-account-token"
 CODE = "7K2M-Q9XD-04TB-HW5E"
 PASSWORD = " correct 'horse' $(id) "
+#: From slurmrestd 24.11.5: a node with a running and a suspended job, and a drained one.
+NODES = json.loads(Path(__file__).with_name("slurm-nodes.json").read_text())
 
 
 def start(command, environment):
@@ -167,6 +170,8 @@ class Slurm(Mock):
                 return self.submit(user, body["job"])
             case "GET", ["jobs", ""]:
                 return 200, {"jobs": [self.view(id) for id in self.jobs]}
+            case "GET", ["nodes", ""]:
+                return 200, NODES
             case "GET", ["node", "node-a"]:
                 return 200, {"nodes": [{"address": "127.0.0.1"}]}
             case "GET", ["job", id] if int(id) in self.jobs:
@@ -184,6 +189,9 @@ class Slurm(Mock):
 
 
 class Kubernetes(Mock):
+    #: While there are any, pods are unschedulable.
+    loan_events = ()
+
     def __init__(self):
         super().__init__()
         self.pods = {}
@@ -201,6 +209,8 @@ class Kubernetes(Mock):
 
     def view(self, name):
         pod, address, process = self.pods[name].values()
+        if self.loan_events:
+            return {**pod, "status": {"conditions": [{"type": "PodScheduled", "status": "False"}]}}
         if process is None:
             phase, state = "Pending", {"waiting": {"reason": "ErrImagePull", "message": "<i>not found</i>"}}
         elif process.poll() is None:
@@ -215,6 +225,8 @@ class Kubernetes(Mock):
         match method, path.split("/")[4:]:
             case "POST", ["jupyterhub", "pods"]:
                 return self.create(body)
+            case "GET", ["jupyterhub", "events"]:
+                return 200, {"items": self.loan_events}
             case "GET", ["jupyterhub", "pods", name] if name in self.pods:
                 return 200, self.view(name)
             case "DELETE", ["jupyterhub", "pods", name] if name in self.pods:

@@ -143,6 +143,7 @@ def test_a_trial_leaves_nothing_in_the_home(hub):
     assert hub.outcome("tried", server).get("ready")
     # Ten minutes, times the harness's timeout multiplier.
     assert hub.slurm.jobs[hub.slurm.last_id]["time_limit"]["number"] == 50
+    assert hub.slurm.jobs[hub.slurm.last_id]["memory_per_node"]["number"] == 384
     assert hub.api("DELETE", f"/users/tried/{server}", {"remove": True}).ok
     eventually(lambda: not hub.servers("tried"))
     assert (hub.slurm.alive(), list((hub.homes / "tried").iterdir())) == ([], [])

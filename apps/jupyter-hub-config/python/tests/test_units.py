@@ -10,7 +10,7 @@ from harness import PROJECT
 
 from cluster_os_hub.backend import SpawnFailure
 from cluster_os_hub.config import read_config
-from cluster_os_hub.pod_spawner import pod_progress
+from cluster_os_hub.pod_spawner import unscheduled_progress
 from cluster_os_hub.profiles import summary
 from cluster_os_hub.server import CannotStart, check_home
 from cluster_os_hub.slurm_rest import Job
@@ -63,11 +63,14 @@ def test_a_missing_home(tmp_path):
 
 
 def test_a_pod_that_fits_nowhere_waits_briefly_and_then_fails():
-    condition = SimpleNamespace(type="PodScheduled", status="False", message="3 Insufficient memory")
-    pod = SimpleNamespace(status=SimpleNamespace(conditions=[condition]))
-    assert pod_progress(pod, 1).url is None
+    assert unscheduled_progress("3 Insufficient memory", None, is_overdue=False).url is None
     with pytest.raises(SpawnFailure, match=r"No node has room.*3 Insufficient memory"):
-        pod_progress(pod, 60)
+        unscheduled_progress("3 Insufficient memory", None, is_overdue=True)
+
+
+def test_a_pod_keeps_waiting_for_its_loan():
+    event = SimpleNamespace(reason="WaitingForLoan", message="Job 7 is queued.")
+    assert unscheduled_progress("3 Insufficient memory", event, is_overdue=True).message == event.message
 
 
 @pytest.mark.parametrize(

@@ -11,6 +11,7 @@ import {
   type ClusterNodeObject,
   type JupyterHubObject,
 } from "@cluster-os/api";
+import type { HubSharing } from "@cluster-os/jupyter-hub-config";
 import {
   addFinalizer,
   annotationsChanged,
@@ -43,6 +44,7 @@ import {
   type Revision,
 } from "./plan.ts";
 import { removeRelease } from "./removal.ts";
+import { readSharing } from "./sharing.ts";
 import { chartValues, releaseDigest, type Values } from "./values.ts";
 
 const FINALIZER = "cluster-os.dev/jupyterhub";
@@ -95,6 +97,7 @@ class ReleaseReconciler {
   readonly #context: JupyterContext;
   readonly #parts: ReleaseParts;
   #addressPlan: Values | undefined;
+  #sharing: HubSharing = {};
   #manifest: { readonly revision: number; readonly objects: readonly AnyObject[] } | undefined;
 
   constructor(context: JupyterContext, parts: ReleaseParts) {
@@ -117,6 +120,7 @@ class ReleaseReconciler {
 
     if (!(await claimNamespace(client, signal))) return blocked("NamespaceInUse", FOREIGN_NAMESPACE);
     this.#addressPlan ??= (await client.find(RESOURCES.configMap, ADDRESS_PLAN_CONFIG_MAP, { signal }))?.data;
+    this.#sharing = await readSharing(client, signal);
     const desired = this.#desired(hub);
     if (typeof desired === "string") return blocked("InvalidSpec", desired);
     const history = await this.#history(signal);
@@ -155,7 +159,13 @@ class ReleaseReconciler {
     if (!parsed.success)
       return parsed.error.issues.map(({ path, message }) => `spec.${path.join(".")}: ${message}`).join("; ");
     const { installation } = this.#parts;
-    const values = chartValues(parsed.data, installation, this.#context.timeouts, this.#addressPlan);
+    const values = chartValues(
+      parsed.data,
+      installation,
+      this.#context.timeouts,
+      this.#addressPlan,
+      this.#sharing,
+    );
     const redeploy = metadata.annotations?.[JUPYTERHUB_REDEPLOY_ANNOTATION];
     return { values, digest: releaseDigest(values, installation.chartDigest, redeploy) };
   }

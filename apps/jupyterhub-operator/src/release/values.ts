@@ -8,7 +8,7 @@ import {
   SLURM_REST_URL,
   type JupyterHubSpec,
 } from "@cluster-os/api";
-import { hubConfig } from "@cluster-os/jupyter-hub-config";
+import { hubConfig, type HubSharing } from "@cluster-os/jupyter-hub-config";
 import type { Timeouts } from "@cluster-os/std";
 import { HUB_URL } from "../hub/api.ts";
 import type { Installation } from "./installation.ts";
@@ -21,12 +21,14 @@ export function chartValues(
   images: Pick<Installation, "notebookImage" | "operatorImage">,
   timeouts: Timeouts,
   addressPlan?: Values,
+  sharing: HubSharing = {},
 ): Values {
   const { notebookImage, idleTimeoutSeconds, ...config } = hubConfig(spec, {
     notebookImage: images.notebookImage,
     accountsUrl: `http://${ACCOUNTS_SERVICE}.${NAMESPACE}.svc:${ACCOUNTS_PORT}`,
     hubConnectUrl: HUB_URL,
     slurmRestUrl: SLURM_REST_URL,
+    ...sharing,
   });
   // The hub runs the node's copy of the Python module, which must match this chart. A new build also restarts the hub.
   const build = jupyterBuildOf(images.operatorImage);

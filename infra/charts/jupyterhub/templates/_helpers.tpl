@@ -20,9 +20,16 @@ component: {{ . }}
 {{- toJson $config }}
 {{- end }}
 
+{{/*
+The kubelet protects only node-critical and Guaranteed pods from the OOM killer. Outside the pool, a node-critical pod could preempt
+the operators on a small node.
+*/}}
+{{- define "jupyterhub.priorityClass" -}}
+system-{{ if .Values.clusterOs.config.podsBorrow }}node{{ else }}cluster{{ end }}-critical
+{{- end }}
+
 {{/* What the pods of the hub and the proxy have in common. Takes the values of one of them, and `patience`. */}}
 {{- define "jupyterhub.pod" -}}
-priorityClassName: system-cluster-critical
 securityContext:
   runAsNonRoot: true
   runAsUser: 65532

@@ -24,6 +24,7 @@ spec:
     spec:
       serviceAccountName: hub
       terminationGracePeriodSeconds: 20
+      priorityClassName: {{ include "jupyterhub.priorityClass" . }}
       {{- include "jupyterhub.pod" (merge (pick .Values.clusterOs "patience") .Values.hub) | nindent 6 }}
       containers:
         - name: hub

@@ -19,6 +19,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 5
+      priorityClassName: {{ include "jupyterhub.priorityClass" . }}
       {{- include "jupyterhub.pod" (merge (pick .Values.clusterOs "patience") .Values.proxy.chp) | nindent 6 }}
       containers:
         - name: chp

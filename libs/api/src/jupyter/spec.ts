@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { boundedDuration } from "../resources/duration.ts";
+import { boundedDuration, durationSeconds } from "../resources/duration.ts";
 import { withRules, patternString } from "../resources/rules.ts";
-import { StorageSize } from "../storage/size.ts";
+import { storageBytes, StorageSize } from "../storage/size.ts";
 import { JupyterTls } from "./front-door.ts";
 
 export const JUPYTER_SPAWNERS = ["kubernetes", "slurm"] as const;
@@ -25,6 +25,16 @@ const duration = (field: string) =>
     `${field} must be at least one minute, in hours, minutes and seconds, for example 30m or 8h`,
   );
 
+const Maximum = z.object({
+  cpus: z.int().min(1).max(4096).optional().describe("The most CPUs. Default: the profile's."),
+  memory: StorageSize.optional().describe("The most memory. Default: the profile's."),
+  gpus: z.int().min(0).max(64).optional().describe("The most GPUs. Default: the profile's."),
+  timeLimit: duration("max.timeLimit").optional().describe("The longest time. Default: the profile's."),
+});
+
+const isWithin = (value: number | undefined, most: number | undefined): boolean =>
+  (value ?? 0) <= (most ?? Infinity);
+
 export const JupyterProfile = withRules(
   z.object({
     name: patternString(
@@ -46,6 +56,9 @@ export const JupyterProfile = withRules(
       .optional()
       .describe("SLURM partition. Default: the default partition. Only with the spawner slurm."),
     timeLimit: duration("timeLimit").optional().describe("The server is stopped after this time."),
+    max: Maximum.optional().describe(
+      "Lets users choose their server's size, up to these values and to what one node has. If absent, the size is fixed.",
+    ),
     image: patternString(/^[A-Za-z0-9][A-Za-z0-9._:/@-]*$/, 512, "image must be a container image reference")
       .optional()
       .describe(
@@ -63,10 +76,27 @@ export const JupyterProfile = withRules(
       holds: ({ image, spawner }) => image === undefined || spawner === "kubernetes",
       message: "image needs the spawner kubernetes",
     },
+    {
+      cel: `!has(self.max) || (${[
+        "(!has(self.max.cpus) || self.cpus <= self.max.cpus)",
+        "(!has(self.max.gpus) || !has(self.gpus) || self.gpus <= self.max.gpus)",
+        "(!has(self.max.memory) || !quantity(self.max.memory).isLessThan(quantity(self.memory)))",
+        "(!has(self.max.timeLimit) || !has(self.timeLimit) || duration(self.timeLimit) <= duration(self.max.timeLimit))",
+      ].join(" && ")})`,
+      holds: ({ max, cpus, gpus, memory, timeLimit }) =>
+        isWithin(cpus, max?.cpus) &&
+        isWithin(gpus, max?.gpus) &&
+        isWithin(storageBytes(memory), storageBytes(max?.memory ?? memory)) &&
+        (timeLimit === undefined ||
+          isWithin(durationSeconds(timeLimit), durationSeconds(max?.timeLimit ?? timeLimit))),
+      message:
+        "a value in max is below the profile's own; raise it, or lower the profile's cpus, memory, gpus or timeLimit",
+    },
   ],
 );
 export type JupyterProfile = z.output<typeof JupyterProfile>;
 
+/** The API server stores these when the JupyterHub is created, so a change here does not reach an upgraded cluster. */
 const DEFAULT_PROFILES: JupyterProfile[] = [
   {
     name: "pod",
@@ -75,6 +105,7 @@ const DEFAULT_PROFILES: JupyterProfile[] = [
     spawner: "kubernetes",
     cpus: 1,
     memory: "1Gi",
+    max: { cpus: 256, memory: "1Ti" },
   },
   {
     name: "slurm",
@@ -84,6 +115,7 @@ const DEFAULT_PROFILES: JupyterProfile[] = [
     cpus: 1,
     memory: "512Mi",
     timeLimit: "8h",
+    max: { cpus: 256, memory: "1Ti", gpus: 8, timeLimit: "24h" },
   },
 ];
 
