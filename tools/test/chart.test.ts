@@ -387,6 +387,7 @@ describe("the Helm chart cluster-os", function () {
       "cluster-os-user-services",
       "cluster-os-user-pods",
       "cluster-os-user-access",
+      "cluster-os-user-limits",
       "cluster-os-storage-recovery",
       "cluster-os-notebook-pods",
       "cluster-os-notebook-users",

@@ -1,5 +1,10 @@
-import type { ClusterNodeObject, ClusterUserObject, SharedFilesystemObject } from "@cluster-os/api";
-import type { Informer } from "@cluster-os/kube";
+import type {
+  ClusterNodeObject,
+  ClusterUserObject,
+  SharedFilesystemObject,
+  SlurmClusterObject,
+} from "@cluster-os/api";
+import type { AnyObject, Informer } from "@cluster-os/kube";
 import type { ControllerContext } from "@cluster-os/kube/operator";
 import type { Claim, StorageClass, Volume } from "./volumes/objects.ts";
 
@@ -9,6 +14,8 @@ export interface WorkspaceContext extends ControllerContext {
   readonly clusterNodes: Informer<ClusterNodeObject>;
   readonly clusterUsers: Informer<ClusterUserObject>;
   readonly sharedFilesystems: Informer<SharedFilesystemObject>;
+  readonly slurmClusters: Informer<SlurmClusterObject>;
+  readonly userNamespaces: Informer<AnyObject>;
   readonly claims: Informer<Claim>;
   readonly volumes: Informer<Volume>;
   readonly storageClasses: Informer<StorageClass>;

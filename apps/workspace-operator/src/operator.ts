@@ -2,18 +2,23 @@ import {
   ClusterNode,
   ClusterUser,
   SharedFilesystem,
+  SLURM_CLUSTER_NAME,
+  SlurmCluster,
+  USER_ACCESS_LABEL,
   WORKSPACE_OPERATOR_NAME,
   type ClusterNodeObject,
   type ClusterUserObject,
   type SharedFilesystemObject,
+  type SlurmClusterObject,
 } from "@cluster-os/api";
-import { resourceOfDefinition, type Manager } from "@cluster-os/kube";
+import { resourceOfDefinition, RESOURCES, type Manager } from "@cluster-os/kube";
 import { createControllerContext, type OperatorContext } from "@cluster-os/kube/operator";
 import { addAccessController } from "./access/index.ts";
 import { addPodDefaultsController } from "./access/pod-defaults.ts";
 import type { WorkspaceContext } from "./context.ts";
 import { addEnvironmentController } from "./environments/index.ts";
 import { addJupyterHubOperator } from "./jupyter/index.ts";
+import { addLimitsController } from "./limits/index.ts";
 import { addStorageControllers } from "./storage/index.ts";
 import { addUserControllers } from "./users/index.ts";
 import { addVolumeControllers } from "./volumes/index.ts";
@@ -25,6 +30,7 @@ export function createOperator(options: OperatorContext): Manager {
   addUserControllers(context);
   addAccessController(context);
   addPodDefaultsController(context);
+  addLimitsController(context);
   addStorageControllers(context);
   addVolumeControllers(context);
   addEnvironmentController(context);
@@ -41,6 +47,10 @@ export function createContext(options: OperatorContext): WorkspaceContext {
     clusterNodes: watch(resourceOfDefinition<ClusterNodeObject>(ClusterNode), { keep: withoutMesh }),
     clusterUsers: watch(resourceOfDefinition<ClusterUserObject>(ClusterUser)),
     sharedFilesystems: watch(resourceOfDefinition<SharedFilesystemObject>(SharedFilesystem)),
+    slurmClusters: watch(resourceOfDefinition<SlurmClusterObject>(SlurmCluster), {
+      selection: { fieldSelector: `metadata.name=${SLURM_CLUSTER_NAME}` },
+    }),
+    userNamespaces: watch(RESOURCES.namespace, { selection: { labelSelector: USER_ACCESS_LABEL } }),
     claims: watch(CLAIMS),
     volumes: watch(VOLUMES),
     storageClasses: watch(STORAGE_CLASSES),

@@ -1,4 +1,19 @@
 ---
+# Source: cluster-os/templates/priority-class.yaml
+# The highest priority that is not critical. The kubelet would evict running pods to let a critical pod grow.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: cluster-os-placeholder
+  labels:
+    app.kubernetes.io/name: slurm-operator
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.2.0"
+value: 1000000000
+preemptionPolicy: Never
+description: For the pods that request SLURM's part of each node.
+---
 # Source: cluster-os/templates/pod-disruption-budget.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -290,6 +305,9 @@ rules:
   - apiGroups: [cluster-os.dev]
     resources: [clusterusers]
     verbs: [get, list, watch, create]
+  - apiGroups: [cluster-os.dev]
+    resources: [slurmclusters]
+    verbs: [get]
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
@@ -389,8 +407,12 @@ rules:
     resources: [clusternodes, clusterusers, jupyterhubs, softwareenvironments]
     verbs: [list, watch]
   - apiGroups: [""]
-    resources: [nodes]
+    resources: [nodes, pods]
     verbs: [list, watch]
+  # A pod that waits for a loan gets events in its own namespace.
+  - apiGroups: [events.k8s.io]
+    resources: [events]
+    verbs: [create, patch]
 ---
 # Source: cluster-os/templates/rbac/workspace-operator.yaml
 # Permissions of workspace-operator. admission-policies.yaml limits the names of what it creates.
@@ -448,8 +470,15 @@ rules:
     verbs: [list, watch, create, patch]
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingadmissionpolicies, mutatingadmissionpolicybindings]
-    resourceNames: [cluster-os-user-pods]
+    resourceNames: [cluster-os-user-pods, cluster-os-user-memory]
     verbs: [create, patch]
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [list, watch, create, update, delete]
+  # The author of a policy must be allowed to get its parameters.
+  - apiGroups: [""]
+    resources: [limitranges]
+    verbs: [get, list, watch, create, delete]
   - apiGroups: [""]
     resources: [serviceaccounts]
     verbs: [list, watch, delete]
@@ -685,27 +714,17 @@ rules:
     resources: [endpointslices]
     resourceNames: [slurmrestd]
     verbs: [get, create, patch]
+  # The placeholder pods.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [create, patch, delete]
+  - apiGroups: [""]
+    resources: [pods/resize]
+    verbs: [patch]
   # The ConfigMaps that record node revocations.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [list, watch]
----
-# Source: cluster-os/templates/rbac/slurm-operator.yaml
-# Events of cluster-scoped objects are stored in the default namespace.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: cluster-os:slurm-operator
-  namespace: default
-  labels:
-    app.kubernetes.io/name: slurm-operator
-    app.kubernetes.io/part-of: cluster-os
-    app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
-rules:
-  - apiGroups: [events.k8s.io]
-    resources: [events]
-    verbs: [create, patch]
 ---
 # Source: cluster-os/templates/rbac/workspace-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -793,26 +812,6 @@ kind: RoleBinding
 metadata:
   name: cluster-os:slurm-operator
   namespace: cluster-os
-  labels:
-    app.kubernetes.io/name: slurm-operator
-    app.kubernetes.io/part-of: cluster-os
-    app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: cluster-os:slurm-operator
-subjects:
-  - kind: ServiceAccount
-    name: slurm-operator
-    namespace: cluster-os
----
-# Source: cluster-os/templates/rbac/slurm-operator.yaml
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: cluster-os:slurm-operator
-  namespace: default
   labels:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
@@ -1920,6 +1919,37 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: cluster-os-placeholders
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+          - DELETE
+        resources:
+          - pods
+          - pods/resize
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:slurm-operator" || (request.operation == "CREATE" && object.spec.?priorityClassName.orValue("") == "cluster-os-placeholder")
+  validations:
+    - expression: request.userInfo.username == "system:serviceaccount:cluster-os:slurm-operator"
+      message: the priority class cluster-os-placeholder is reserved for slurm-operator; remove priorityClassName
+    - expression: request.name.startsWith("slurm-share-") && (object == null || (!has(object.spec.volumes) && !has(object.spec.initContainers) && !has(object.spec.hostNetwork) && !has(object.spec.hostPID) && !has(object.spec.hostIPC) && !has(object.spec.resourceClaims) && object.spec.containers.all(c, c.image == "registry.local/pause:3.10.1" && !has(c.command) && !has(c.args) && !has(c.env) && !has(c.envFrom) && !has(c.ports) && !has(c.lifecycle) && !has(c.securityContext) && !has(c.livenessProbe) && !has(c.readinessProbe) && !has(c.startupProbe)) && object.metadata.?labels.orValue({}).all(label, label in ["app.kubernetes.io/managed-by"] || label.startsWith("topology.") || (oldObject != null && label in oldObject.metadata.?labels.orValue({})))))
+      message: slurm-operator may write only placeholder pods
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: cluster-os-user-services
   labels:
     app.kubernetes.io/managed-by: cluster-os
@@ -2053,10 +2083,39 @@ spec:
       message: workspace-operator manages only the access of users
     - expression: request.resource.resource != "namespaces" || request.operation == "UPDATE" || (request.name.startsWith("user-") && object.metadata.labels["pod-security.kubernetes.io/enforce"] == "baseline")
       message: workspace-operator creates only users' namespaces, at the baseline level
-    - expression: request.operation != "UPDATE" || (object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?annotations.orValue({}).all(key, key == "cluster-os.dev/uid" || oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]) && oldObject.metadata.?annotations.orValue({}).all(key, key == "cluster-os.dev/uid" || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key]))
-      message: workspace-operator changes only the UID of a user's namespace
+    - expression: request.operation != "UPDATE" || (object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?annotations.orValue({}).all(key, key in ["cluster-os.dev/uid", "cluster-os.dev/default-limits"] || oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]) && oldObject.metadata.?annotations.orValue({}).all(key, key in ["cluster-os.dev/uid", "cluster-os.dev/default-limits"] || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key]))
+      message: workspace-operator changes only the UID and the default limits of a user's namespace
     - expression: object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "cluster-os-users")
       message: workspace-operator grants roles only to users
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-user-limits
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+          - DELETE
+        resources:
+          - resourcequotas
+          - limitranges
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:workspace-operator"
+  validations:
+    - expression: request.name == "cluster-os" && "cluster-os.dev/user" in namespaceObject.metadata.?labels.orValue({})
+      message: workspace-operator manages only the default limits of users' namespaces
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2337,6 +2396,18 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
+  name: cluster-os-placeholders
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-placeholders
+  validationActions:
+    - Deny
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
   name: cluster-os-user-services
   labels:
     app.kubernetes.io/managed-by: cluster-os
@@ -2366,6 +2437,18 @@ metadata:
     app.kubernetes.io/managed-by: cluster-os
 spec:
   policyName: cluster-os-user-access
+  validationActions:
+    - Deny
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-limits
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-limits
   validationActions:
     - Deny
 ---

@@ -6,12 +6,12 @@ import { planAccess, type AccessPlan } from "./plan.ts";
 
 const RESYNC_MS = 300_000;
 
-export function addAccessController({ client, clusterUsers, watch, addController }: WorkspaceContext): void {
+export function addAccessController(context: WorkspaceContext): void {
+  const { client, clusterUsers, userNamespaces: namespaces, watch, addController } = context;
   const selection = { labelSelector: USER_ACCESS_LABEL };
   const accounts = watch(RESOURCES.serviceAccount, {
     selection: { ...selection, namespace: USER_IDENTITIES_NAMESPACE },
   });
-  const namespaces = watch(RESOURCES.namespace, { selection });
   const bindings = [RESOURCES.roleBinding, RESOURCES.clusterRoleBinding].map((resource) =>
     watch(resource, { selection }),
   );

@@ -1,4 +1,4 @@
-import { userPodDefaults, WORKSPACE_OPERATOR_NAME } from "@cluster-os/api";
+import { userMemoryDefaults, userPodDefaults, WORKSPACE_OPERATOR_NAME } from "@cluster-os/api";
 import { when, type KubeObject, type Resource } from "@cluster-os/kube";
 import { again } from "@cluster-os/reconcile";
 import type { WorkspaceContext } from "../context.ts";
@@ -16,7 +16,7 @@ function resourceOfPolicy({ apiVersion, kind }: KubeObject): Resource {
 export function addPodDefaultsController({ client, addController }: WorkspaceContext): void {
   const controller = addController("pod-defaults", async (_, signal) => {
     const options = { fieldManager: WORKSPACE_OPERATOR_NAME, force: true, signal };
-    for (const object of userPodDefaults())
+    for (const object of [...userPodDefaults(), ...userMemoryDefaults()])
       await client
         .apply(resourceOfPolicy(object), { ...object }, options)
         .catch(when(({ status }) => status === 404, undefined));

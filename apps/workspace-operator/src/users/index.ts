@@ -2,14 +2,12 @@ import { isDeepStrictEqual } from "node:util";
 import {
   NAMESPACE,
   SLURM_CLUSTER_NAME,
-  SlurmCluster,
   USER_ACCOUNTS_SECRET,
   USER_PASSWORDS_SECRET,
   USER_SEED_SECRET,
   type ClusterNodeObject,
-  type SlurmClusterObject,
 } from "@cluster-os/api";
-import { feed, generationChanged, resourceOfDefinition, RESOURCES } from "@cluster-os/kube";
+import { feed, generationChanged, RESOURCES } from "@cluster-os/kube";
 import { again } from "@cluster-os/reconcile";
 import type { WorkspaceContext } from "../context.ts";
 import { reconcileUsers } from "./reconciler.ts";
@@ -20,10 +18,7 @@ const KEY = "users";
 const RESYNC_MS = 300_000;
 
 export function addUserControllers(context: WorkspaceContext): void {
-  const { clusterUsers, clusterNodes } = context;
-  const slurmClusters = context.watch(resourceOfDefinition<SlurmClusterObject>(SlurmCluster), {
-    selection: { fieldSelector: `metadata.name=${SLURM_CLUSTER_NAME}` },
-  });
+  const { clusterUsers, clusterNodes, slurmClusters } = context;
   const options = {
     ...context,
     users: () => clusterUsers.store.list(),

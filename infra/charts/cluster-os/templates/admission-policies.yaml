@@ -466,6 +466,47 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: cluster-os-placeholders
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+          - DELETE
+        resources:
+          - pods
+          - pods/resize
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:slurm-operator" || (request.operation == "CREATE" && object.spec.?priorityClassName.orValue("") == "cluster-os-placeholder")
+  validations:
+    - expression: request.userInfo.username == "system:serviceaccount:cluster-os:slurm-operator"
+      message: the priority class cluster-os-placeholder is reserved for slurm-operator; remove priorityClassName
+    - expression: request.name.startsWith("slurm-share-") && (object == null || (!has(object.spec.volumes) && !has(object.spec.initContainers) && !has(object.spec.hostNetwork) && !has(object.spec.hostPID) && !has(object.spec.hostIPC) && !has(object.spec.resourceClaims) && object.spec.containers.all(c, c.image == "registry.local/pause:3.10.1" && !has(c.command) && !has(c.args) && !has(c.env) && !has(c.envFrom) && !has(c.ports) && !has(c.lifecycle) && !has(c.securityContext) && !has(c.livenessProbe) && !has(c.readinessProbe) && !has(c.startupProbe)) && object.metadata.?labels.orValue({}).all(label, label in ["app.kubernetes.io/managed-by"] || label.startsWith("topology.") || (oldObject != null && label in oldObject.metadata.?labels.orValue({})))))
+      message: slurm-operator may write only placeholder pods
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-placeholders
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-placeholders
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: cluster-os-user-services
   labels:
     app.kubernetes.io/managed-by: cluster-os
@@ -619,8 +660,8 @@ spec:
       message: workspace-operator manages only the access of users
     - expression: request.resource.resource != "namespaces" || request.operation == "UPDATE" || (request.name.startsWith("user-") && object.metadata.labels["pod-security.kubernetes.io/enforce"] == "baseline")
       message: workspace-operator creates only users' namespaces, at the baseline level
-    - expression: request.operation != "UPDATE" || (object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?annotations.orValue({}).all(key, key == "cluster-os.dev/uid" || oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]) && oldObject.metadata.?annotations.orValue({}).all(key, key == "cluster-os.dev/uid" || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key]))
-      message: workspace-operator changes only the UID of a user's namespace
+    - expression: request.operation != "UPDATE" || (object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?annotations.orValue({}).all(key, key in ["cluster-os.dev/uid", "cluster-os.dev/default-limits"] || oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]) && oldObject.metadata.?annotations.orValue({}).all(key, key in ["cluster-os.dev/uid", "cluster-os.dev/default-limits"] || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key]))
+      message: workspace-operator changes only the UID and the default limits of a user's namespace
     - expression: object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "cluster-os-users")
       message: workspace-operator grants roles only to users
 ---
@@ -632,6 +673,45 @@ metadata:
     app.kubernetes.io/managed-by: cluster-os
 spec:
   policyName: cluster-os-user-access
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-user-limits
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+          - DELETE
+        resources:
+          - resourcequotas
+          - limitranges
+  matchConditions:
+    - name: who
+      expression: request.userInfo.username == "system:serviceaccount:cluster-os:workspace-operator"
+  validations:
+    - expression: request.name == "cluster-os" && "cluster-os.dev/user" in namespaceObject.metadata.?labels.orValue({})
+      message: workspace-operator manages only the default limits of users' namespaces
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-limits
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-limits
   validationActions:
     - Deny
 ---

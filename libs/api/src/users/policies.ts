@@ -8,6 +8,7 @@ import {
   USER_NAMESPACE_PREFIX,
   USER_UID_ANNOTATION,
 } from "./kubeconfig.ts";
+import { USER_LIMITS_ANNOTATION, USER_LIMITS_POLICY } from "./limits.ts";
 import { CONTAINER_RULES, CONTAINER_VALIDATIONS } from "./pod-defaults.ts";
 
 /** The baseline level also allows types such as nfs and iscsi, which the node mounts as root. */
@@ -21,9 +22,9 @@ const VOLUME_TYPES = [
   "secret",
 ];
 const TARGET = "(object == null ? oldObject : object)";
-/** CEL: the annotations of `from`, except the UID, are the same in `to`. */
+/** CEL: the annotations of `from`, except the operator's own, are the same in `to`. */
 const keepsAnnotations = (from: string, to: string): string =>
-  `${from}.metadata.?annotations.orValue({}).all(key, key == "${USER_UID_ANNOTATION}" || ${to}.metadata.?annotations[?key] == ${from}.metadata.?annotations[?key])`;
+  `${from}.metadata.?annotations.orValue({}).all(key, key in ["${USER_UID_ANNOTATION}", "${USER_LIMITS_ANNOTATION}"] || ${to}.metadata.?annotations[?key] == ${from}.metadata.?annotations[?key])`;
 
 /** These apply to every requester, because controllers create pods on a user's behalf. */
 const IN_USER_NAMESPACES = { who: "true", namespaceLabel: USER_ACCESS_LABEL };
@@ -88,7 +89,7 @@ export const USER_POLICIES: readonly PlainObject[] = [
           keepsAnnotations("object", "oldObject"),
           keepsAnnotations("oldObject", "object"),
         ].join(" && ")})`,
-        message: "workspace-operator changes only the UID of a user's namespace",
+        message: "workspace-operator changes only the UID and the default limits of a user's namespace",
       },
       {
         expression: `object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "${USER_IDENTITIES_NAMESPACE}")`,
@@ -96,4 +97,5 @@ export const USER_POLICIES: readonly PlainObject[] = [
       },
     ],
   }),
+  ...USER_LIMITS_POLICY,
 ];
