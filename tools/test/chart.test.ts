@@ -168,7 +168,6 @@ describe("the Helm chart cluster-os", function () {
       ...each("cluster", "get", "nodes/metrics"),
       ...each("cluster", "get list watch", "nodes pods"),
       ...each("cluster", "get list watch", "configmaps", "extension-apiserver-authentication"),
-      ...each("cluster", "get", "slurmclusters"),
       ...each("cluster", "create", "tokenreviews subjectaccessreviews"),
     ],
     "network-policy": [
@@ -324,6 +323,7 @@ describe("the Helm chart cluster-os", function () {
     "jupyterhub-operator": [
       ...each("cluster", "get list watch create patch", "jupyterhubs"),
       ...each("cluster", "patch", "jupyterhubs/status"),
+      ...each("cluster", "get", "slurmclusters"),
       ...each("cluster", "list watch", "clusternodes pods"),
       ...each("cluster", "get list watch create", "clusterusers"),
       ...each("cluster", "create", "tokenreviews rolebindings"),
