@@ -182,7 +182,7 @@ describe("slurm-operator with its own RBAC permissions, on a real API server wit
       async () => (await placeholder())?.size.memoryMib === 1928,
       within("a smaller placeholder"),
     );
-    await report(name, {});
+    await report(name);
     await waitFor(async () => !(await placeholder()), within("no placeholder outside the pool"));
   });
 
@@ -197,7 +197,7 @@ describe("slurm-operator with its own RBAC permissions, on a real API server wit
     for (const other of [
       { ...pod, metadata: { ...pod.metadata, name: "other" } },
       { ...pod, metadata: { ...pod.metadata, labels: { app: "hub" } } },
-      withSpec({ automountServiceAccountToken: true }),
+      withSpec({ volumes: [{ name: "keys", secret: { secretName: "keys" } }] }),
       withSpec({ hostNetwork: true }),
       withSpec({ containers: [{ name: "c", image: "other" }] }),
     ])

@@ -117,6 +117,16 @@ rules:
   - apiGroups:
       - ""
     resources:
+      - pods
+    resourceNames:
+      - slurm-share-n-mfzwizltoq
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
       - configmaps
     resourceNames:
       - slurm-default-config
