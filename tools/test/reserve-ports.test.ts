@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { mkdtemp, readFile, rm, rmdir } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, rm, rmdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
@@ -32,17 +32,20 @@ describe("reserve-ports", function () {
   before(async function () {
     if (process.getuid?.() !== 0 || hierarchy === undefined) return this.skip();
     directory = await mkdtemp(join(tmpdir(), "reserve-ports-"));
-    await compileReservePorts(join(directory, "reserve"));
+    await mkdir(join(directory, "bin"));
+    await compileReservePorts(join(directory, "bin/reserve-ports"));
+    await cp(join(UNIT_DIRECTORY, "libexec/service-ports"), join(directory, "libexec/service-ports"));
   });
 
   after(() => directory && rm(directory, { recursive: true }));
 
   /** Runs a script after the unit's command. */
   async function outputOf(script: string): Promise<string> {
-    const unit = await readFile(join(UNIT_DIRECTORY, "cluster-os-ports.service"), "utf8");
-    const ranges = (unit.match(/(tcp|udp):\S+/g) ?? []).join(" ");
     const CGROUP = await mkdtemp(`${hierarchy ?? ""}/reserve-ports-`);
-    const SCRIPT = `denied() { /usr/bin/python3 -c "$DENIED" "$@"; }; ./reserve ${ranges}; ${script}`;
+    const SCRIPT = `denied() { /usr/bin/python3 -c "$DENIED" "$@"; }
+      mount -t tmpfs tmpfs /var/lib; mkdir /var/lib/cluster-os
+      mode() { echo "$1" >/var/lib/cluster-os/slurm-sharing; libexec/service-ports; }
+      mode Pool; ${script}`;
     try {
       const { stdout } = await execa("sh", ["-ec", ISOLATE], {
         cwd: directory ?? "",
@@ -56,7 +59,12 @@ describe("reserve-ports", function () {
 
   const table = [
     ["denies a user only the services' ports", `denied 10000 INET STREAM ${SERVICES} ${USERS}`, SERVICES],
-    ["does so with IPv6", `denied 10000 INET6 STREAM ${SERVICES} ${USERS}`, SERVICES],
+    [
+      "keeps only the ports that carry secrets outside a pool",
+      `mode Fixed; denied 10000 INET STREAM ${SERVICES}`,
+      "6817 6818 6819 6820 8688",
+    ],
+    ["covers IPv6", `denied 10000 INET6 STREAM ${SERVICES} ${USERS}`, SERVICES],
     ["tells UDP from TCP", "denied 10000 INET DGRAM 6817 8686 51820", "8686 51820"],
     [
       "denies local users and subordinate UIDs",
@@ -71,13 +79,13 @@ describe("reserve-ports", function () {
     ["leaves pods' networks alone", 'unshare --net /usr/bin/python3 -c "$DENIED" 10000 INET STREAM 6817', ""],
     [
       "replaces an earlier list, with cgroup v2 too",
-      "mount -t cgroup2 none /sys/fs/cgroup; ./reserve tcp:5000; denied 10000 INET STREAM 5000 6817",
+      "mount -t cgroup2 none /sys/fs/cgroup; bin/reserve-ports tcp:5000; denied 10000 INET STREAM 5000 6817",
       "5000",
     ],
-    ["releases all ports", "./reserve; denied 10000 INET STREAM 6817", ""],
+    ["releases all ports", "bin/reserve-ports; denied 10000 INET STREAM 6817", ""],
     [
       "rejects a bad range and keeps the list",
-      "for range in '' 80 tcp: tcp:9-8 udp:70000 tcp:1x; do ./reserve \"$range\" || printf $?; done; denied 10000 INET STREAM 6817",
+      "for range in '' 80 tcp: tcp:9-8 udp:70000 tcp:1x; do bin/reserve-ports \"$range\" || printf $?; done; denied 10000 INET STREAM 6817",
       "2222226817",
     ],
   ] as const;

@@ -24,7 +24,7 @@ const patchCommand = (retiring: string | null, unschedulable: true | null) =>
     metadata: { labels: { "cluster-os.dev/retiring": retiring } },
     spec: { unschedulable },
   });
-const EVICT = `kubectl --kubeconfig=/etc/kubernetes/admin.conf drain ${SECOND} --ignore-daemonsets --delete-emptydir-data --timeout=300s`;
+const EVICT = `kubectl --kubeconfig=/etc/kubernetes/admin.conf drain ${SECOND} --ignore-daemonsets --delete-emptydir-data --pod-selector=!cluster-os.dev/placeholder --timeout=300s`;
 
 describe("cluster-os leave", () => {
   it("sends the request and reports that the node has left", async () => {

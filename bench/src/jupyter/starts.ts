@@ -35,7 +35,7 @@ export async function directPodS(machine: Machine, user: string): Promise<number
       name,
       value,
     })),
-    resources: { limits: { cpu: cpus, memory }, requests: { cpu: `${cpus * 250}m`, memory: "256Mi" } },
+    resources: { limits: { cpu: cpus, memory }, requests: { cpu: "50m", memory } },
     volumeMounts: Object.entries(paths).map(([name, mountPath]) => ({ name, mountPath })),
   };
   const spec = {

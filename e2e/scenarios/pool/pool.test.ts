@@ -12,9 +12,20 @@ import { faults } from "./faults.part.ts";
 import { hostLimits } from "./host.part.ts";
 import { lanAddresses } from "./lan.part.ts";
 import { loans } from "./loans.part.ts";
+import { modes } from "./modes.part.ts";
 import { notebooks } from "./notebooks.part.ts";
 
-const PARTS = { lanAddresses, hostLimits, loans, fairQueue, notebooks, schoolClass, busyCores, faults };
+const PARTS = {
+  lanAddresses,
+  hostLimits,
+  loans,
+  fairQueue,
+  notebooks,
+  schoolClass,
+  busyCores,
+  modes,
+  faults,
+};
 
 describe("one pool", function () {
   this.timeout(20 * MINUTE_MS);

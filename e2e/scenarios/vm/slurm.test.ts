@@ -47,7 +47,7 @@ function describeSlurmLimits(this: Mocha.Suite): void {
   });
 
   it("switches to unconfined jobs, which slurmd's unit limits together", async () => {
-    await patch("slurmcluster", "default", { spec: { jobConfinement: "Disabled" } });
+    await patch("slurmcluster", "default", { spec: { jobConfinement: "Disabled", sharing: "Fixed" } });
     const hasSwitched = async (): Promise<boolean> =>
       (await slurmCluster()).status?.jobConfinement?.mode === "Disabled" &&
       (await nodeStates(1))?.["idle"] === 1;

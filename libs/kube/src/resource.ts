@@ -68,6 +68,7 @@ export const RESOURCES = {
   job: namespaced("batch", "v1", "Job", "jobs"),
   podDisruptionBudget: namespaced("policy", "v1", "PodDisruptionBudget", "poddisruptionbudgets"),
   networkPolicy: namespaced("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies"),
+  priorityClass: clusterScoped("scheduling.k8s.io", "v1", "PriorityClass", "priorityclasses"),
   lease: namespaced<Lease>("coordination.k8s.io", "v1", "Lease", "leases"),
   event: namespaced<Event>("events.k8s.io", "v1", "Event", "events"),
   role: namespaced(RBAC, "v1", "Role", "roles"),

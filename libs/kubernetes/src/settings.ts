@@ -33,7 +33,6 @@ export const PATHS = {
   patches: `${STATE_DIRECTORY}/patches`,
   /** Written by node-agent: what the kubelet withholds from pods. */
   jobReservation: "/var/lib/cluster-os/kubelet.conf.d/50-slurm-jobs.conf",
-  oomDropIn: "/var/lib/cluster-os/kubelet.conf.d/10-oom.conf",
   logs: "/var/log/cluster-os",
   hosts: "/etc/hosts",
   cniFolder: "/etc/cni/net.d",

@@ -87,14 +87,6 @@ describe("the steps of the kubeadm driver", () => {
     expectGolden("steps/reset.txt", await traceOf(host(2), () => on(2).reset(signal)));
   });
 
-  it("make an upgraded node's kubelet kill single processes", async () => {
-    const { host, on, restarted } = setUp([1]);
-    await on(1).initServer(placement(1), signal);
-    host(1).files.delete(PATHS.oomDropIn);
-    await restarted(1).resume(placement(1), signal);
-    expect(host(1).files.get(PATHS.oomDropIn)).to.include("singleProcessOOMKill: true");
-  });
-
   it("rewrite nothing on resume, even after the server list has changed", async () => {
     const { host, on, restarted } = setUp([1]);
     await on(1).initServer(placement(1), signal);

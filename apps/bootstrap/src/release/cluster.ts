@@ -3,6 +3,7 @@ import {
   SHARED_FILESYSTEM_NAME,
   SharedFilesystem,
   type SharedFilesystemObject,
+  PLACEHOLDER_LABEL,
 } from "@cluster-os/api";
 import { decodeCbor, encodeCbor, nodeName, type NodeId } from "@cluster-os/identity";
 import { resourceOfDefinition, RESOURCES, type KubeClient } from "@cluster-os/kube";
@@ -128,6 +129,7 @@ async function evict(kubeconfig: string, name: string, timeouts: Timeouts): Prom
     name,
     "--ignore-daemonsets",
     "--delete-emptydir-data",
+    `--pod-selector=!${PLACEHOLDER_LABEL}`,
     `--timeout=${timeouts.seconds(8)}s`,
   ];
   const { failed, stderr } = await execa("kubectl", [`--kubeconfig=${kubeconfig}`, "--cache-dir=", ...args], {

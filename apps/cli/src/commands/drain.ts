@@ -1,4 +1,4 @@
-import { ClusterNode, RETIRING_LABEL, type Retiring } from "@cluster-os/api";
+import { ClusterNode, RETIRING_LABEL, type Retiring, PLACEHOLDER_LABEL } from "@cluster-os/api";
 import { resourceOfDefinition, RESOURCES } from "@cluster-os/kube/resource";
 import { delay } from "@cluster-os/std/drivers";
 import { tryApi, type ApiCall } from "../api-call.ts";
@@ -104,7 +104,14 @@ async function setRetiring(node: string, retiring: Retiring | undefined, context
 }
 
 async function evict(node: string, context: Context): Promise<void> {
-  const words = ["drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=300s"];
+  const words = [
+    "drain",
+    node,
+    "--ignore-daemonsets",
+    "--delete-emptydir-data",
+    `--pod-selector=!${PLACEHOLDER_LABEL}`,
+    "--timeout=300s",
+  ];
   const { machines } = await findSite(context);
   await waitForApi(context, async () => {
     const server = await findServer(machines, context);

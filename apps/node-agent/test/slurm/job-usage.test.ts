@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseUnfinishedJobIds, SlurmAnswerError } from "@cluster-os/slurm";
+import { LOAN_SCRIPT, parseUnfinishedJobIds, SlurmAnswerError } from "@cluster-os/slurm";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { JobUsageReader } from "../../src/roles/slurm/drivers/job-usage.ts";
@@ -16,6 +16,7 @@ describe("the environments that jobs use", () => {
     state = await mkdtemp(join(tmpdir(), "job-usage-"));
     const files = {
       "hash.7/job.7/environment": `PATH=/opt/cluster-os/envs/${A}/bin\0`,
+      "hash.5/job.5/script": LOAN_SCRIPT,
       "hash.2/job.12/script": `module load science/${B}`,
     };
     for (const [path, text] of Object.entries(files))
@@ -60,6 +61,13 @@ describe("the environments that jobs use", () => {
       expect(usage.jobEnvironments).to.deep.equal(expected);
     });
   }
+
+  it("are not kept by the age of a pod's loan", async () => {
+    expect((await new JobUsageReader(state).read([5, 7], [A])).jobIds).to.deep.equal({
+      lowest: 7,
+      highest: 7,
+    });
+  });
 
   it("are unknown until a long queue has been read", async () => {
     const reader = new JobUsageReader(state);

@@ -2,7 +2,12 @@ import { admissionPolicy } from "../objects/admission-policy.ts";
 import type { PlainObject } from "../objects/kubernetes-object.ts";
 import { MANAGED_BY } from "../objects/names.ts";
 import { SLURM_OPERATOR_USER } from "./names.ts";
-import { PLACEHOLDER_IMAGE, PLACEHOLDER_PREFIX, PLACEHOLDER_PRIORITY_CLASS } from "./placeholder.ts";
+import {
+  PLACEHOLDER_IMAGE,
+  PLACEHOLDER_LABEL,
+  PLACEHOLDER_PREFIX,
+  PLACEHOLDER_PRIORITY_CLASS,
+} from "./placeholder.ts";
 
 const IS_OPERATOR = `request.userInfo.username == "${SLURM_OPERATOR_USER}"`;
 
@@ -23,7 +28,7 @@ const CONTAINER_FIELDS = [
 ];
 
 /** Another label could add the pod to a Service. */
-const HAS_OWN_LABELS = `object.metadata.?labels.orValue({}).all(label, label in ${JSON.stringify(Object.keys(MANAGED_BY))} || label.startsWith("topology.") || (oldObject != null && label in oldObject.metadata.?labels.orValue({})))`;
+const HAS_OWN_LABELS = `object.metadata.?labels.orValue({}).all(label, label in ${JSON.stringify([...Object.keys(MANAGED_BY), PLACEHOLDER_LABEL])} || label.startsWith("topology.") || (oldObject != null && label in oldObject.metadata.?labels.orValue({})))`;
 const IS_INERT = `${lacks("object.spec", POD_FIELDS)} && object.spec.containers.all(c, c.image == "${PLACEHOLDER_IMAGE}" && ${lacks("c", CONTAINER_FIELDS)}) && ${HAS_OWN_LABELS}`;
 
 /** Limits slurm-operator's pods to placeholders, and their priority class to slurm-operator. */

@@ -1,10 +1,12 @@
-/** The placeholder pod, which requests SLURM's part of a node so that the scheduler does not give it to pods (ADR 63). */
+/** The placeholder pod, which requests SLURM's and the host's part of a node so that the scheduler does not give it to pods (ADR 63). */
 import { z } from "zod";
 import { MANAGED_BY, NAMESPACE } from "../objects/names.ts";
 import { parseQuantity } from "../objects/quantity.ts";
 
 export const PLACEHOLDER_PREFIX = "slurm-share-";
 export const PLACEHOLDER_PRIORITY_CLASS = "cluster-os-placeholder";
+/** Our drains skip pods with this label: a dead node would never confirm the eviction. */
+export const PLACEHOLDER_LABEL = "cluster-os.dev/placeholder";
 /** The sandbox image, which every node has. */
 export const PLACEHOLDER_IMAGE = "registry.local/pause:3.10.1";
 /** It is on the pod, so that one resourceVersion guards both the loans and the size. */
@@ -72,7 +74,7 @@ export function placeholderObject(node: { name: string; uid: string }, size: Pod
     metadata: {
       name: placeholderName(node.name),
       namespace: NAMESPACE,
-      labels: MANAGED_BY,
+      labels: { ...MANAGED_BY, [PLACEHOLDER_LABEL]: "true" },
       annotations: { [LEDGER_ANNOTATION]: JSON.stringify(ledger) },
       // `kubectl drain` stops at a pod without a controller.
       ownerReferences: [{ apiVersion: "v1", kind: "Node", ...node, controller: true }],

@@ -5,7 +5,7 @@ import type { HostFacts } from "../host-facts.ts";
 import { API_NAME, API_SERVER_PORT, API_URL, CLUSTER_DOMAIN, etcdOptions, PAUSE_IMAGE } from "../settings.ts";
 import { apiServerArgs, controllerManagerArgs, leaderElectionArgs } from "./controllers.ts";
 import { yamlDocuments } from "./document.ts";
-import { GRACEFUL_SHUTDOWN, kubeletSettings, OOM_KILL } from "./kubelet.ts";
+import { GRACEFUL_SHUTDOWN, kubeletSettings } from "./kubelet.ts";
 import { dnsAddress } from "./networks.ts";
 
 /** Whether a server initializes the cluster ("found") or belongs to an existing one ("join"). */
@@ -105,7 +105,6 @@ export function renderKubeletDropIn(
   const isGraceful = !facts.isContainer && (previous?.includes("shutdownGracePeriod") ?? true);
   return yamlDocuments({
     ...kubeletSettings(timeouts),
-    ...OOM_KILL,
     ...(isGraceful && GRACEFUL_SHUTDOWN),
     address: placement.meshAddress,
     ...(facts.cgroupVersion === 1 && { failCgroupV1: false }),

@@ -1,6 +1,5 @@
 import type { Timeouts } from "@cluster-os/std";
 import { duration } from "./controllers.ts";
-import { yamlDocuments } from "./document.ts";
 
 /**
  * At a shutdown, ordinary pods get 20 s to stop and then critical ones 10 s. The sum must not exceed logind's
@@ -16,21 +15,6 @@ export const IMMEDIATE_SHUTDOWN = {
   shutdownGracePeriod: "0s",
   shutdownGracePeriodCriticalPods: "0s",
 } as const;
-
-/**
- * With cgroup v2, the default kills all processes of a container that runs out of memory, and so a notebook's server along with
- * its kernel. With cgroup v1, true is the only valid value.
- */
-export const OOM_KILL = { singleProcessOOMKill: true } as const;
-
-/** A drop-in also reaches upgraded nodes, whose cluster-wide configuration stays as it was created. */
-export function renderOomDropIn(): string {
-  return yamlDocuments({
-    apiVersion: "kubelet.config.k8s.io/v1beta1",
-    kind: "KubeletConfiguration",
-    ...OOM_KILL,
-  });
-}
 
 /** The kubelet's settings with kubeadm and with k3s. */
 export function kubeletSettings(timeouts: Timeouts): Readonly<Record<string, unknown>> {

@@ -81,9 +81,9 @@ export function newLoan(node: PoolNode, loans: readonly Loan[], pod: PoolPod): L
   };
 }
 
-/** Less than SLURM's part while the kubelet still withholds a fixed share. */
+/** SLURM's part and the host's reserve. It is less while the kubelet still withholds a fixed share. */
 function fullMibOf({ allocatable, status }: PoolNode): number {
-  return Math.max(1, Math.min(status.memoryMib, Math.floor(allocatable.memoryMib - status.allowanceMib)));
+  return Math.max(1, Math.floor(allocatable.memoryMib - status.allowanceMib));
 }
 
 /** SLURM's part without the granted loans, but never more than fits beside the node's pods. A request cannot be resized to zero. */
@@ -91,12 +91,11 @@ export function placeholderSize(node: PoolNode, loans: readonly Loan[]): PodSize
   const { milliCpus, memoryMib } = node.allocatable;
   const lent = total(loans.filter((loan) => isGranted(node, loan)));
   const used = total(node.pods);
+  // What the placeholder already has yields only to a grant, and not to a pod's request for a resize.
+  const roomMib = Math.max(Math.floor(memoryMib - used.memoryMib), node.placeholder?.withheldMib ?? 0);
   return {
     milliCpus: Math.max(1, milliCpus - Math.max(ALLOWANCE_MILLI_CPUS + lent.milliCpus, used.milliCpus)),
-    memoryMib: Math.max(
-      1,
-      Math.min(fullMibOf(node) - lent.memoryMib, Math.floor(memoryMib - used.memoryMib)),
-    ),
+    memoryMib: Math.max(1, Math.min(fullMibOf(node) - lent.memoryMib, roomMib)),
   };
 }
 

@@ -163,9 +163,10 @@ function queue(
   return whileQueued(pod, chosen.node, chosen.loans.find(isOwn));
 }
 
-function isLargeEnough({ pods, allocatable }: PoolNode, pod: PoolPod): boolean {
-  const smallestPlaceholder = { milliCpus: 1, memoryMib: 1 };
-  return fits([...pods.filter(({ isSystem }) => isSystem), smallestPlaceholder, pod], allocatable);
+function isLargeEnough({ pods, allocatable, status }: PoolNode, pod: PoolPod): boolean {
+  // The placeholder keeps one milli-CPU.
+  const most = { milliCpus: allocatable.milliCpus - 1, memoryMib: status.allowanceMib + status.memoryMib };
+  return fits([...pods.filter(({ isSystem }) => isSystem), pod], most);
 }
 
 function hasQueueSlot({ node, loans }: Account, pod: PoolPod): boolean {

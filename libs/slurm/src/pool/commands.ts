@@ -10,6 +10,8 @@ type Queue = Pick<NonNullable<SlurmNodeSettings["pool"]>, "partition" | "maxTime
 const URGENT = 4_294_967_293;
 const MIB: Readonly<Record<string, number>> = { "": 1, M: 1, G: 1024, T: 1024 ** 2 };
 
+export const LOAN_SCRIPT = "exec /bin/sleep infinity # pod-loan";
+
 const jobName = (node: string): string => `pod-loan@${node}`;
 
 /** Queries the node, and then its loans' jobs. No field of a job is text that a user chose. */
@@ -87,7 +89,7 @@ function submitCommand({ owner, comment, cpus, memoryMib }: JobRequest, node: st
     "--export=NIL",
     "--chdir=/",
     "--output=/dev/null",
-    "--wrap=exec /bin/sleep infinity",
+    `--wrap=${LOAN_SCRIPT}`,
   ];
   return owner === undefined
     ? sbatch

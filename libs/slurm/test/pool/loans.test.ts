@@ -95,6 +95,22 @@ describe("loans", () => {
     expect([model.waiting, loansOf(model)]).to.deep.equal([[], []]);
   });
 
+  it("come before a running pod may grow", () => {
+    const { model, node } = oneNode();
+    const small = pod(1000);
+    model.waiting = [small];
+    model.run(10);
+    const job = node.submit(4000);
+    model.run(2);
+    const before = node.placeholder!.size.memoryMib;
+    Object.assign(small, { memoryMib: 3000 });
+    model.run(30);
+    expect([node.placeholder?.size.memoryMib, node.state?.lentMib]).to.deep.equal([before, 1000]);
+    node.end(job);
+    model.run(10);
+    expect(node.placeholder?.size.memoryMib).to.equal(before - 2000);
+  });
+
   it("are not requested for a pod that no node can hold", () => {
     const { model } = oneNode();
     const huge = pod(6000);

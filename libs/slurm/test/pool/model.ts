@@ -65,7 +65,7 @@ export class ModelNode {
     const { nodes } = renderConfig("default", { sharing: "Pool" }, [node(name, { memoryMib: 7680 })]);
     const { cpus, memoryMib, pool } = nodes[name]!;
     this.size = { cpus, memoryMib, allowanceMib: pool!.allowanceMib };
-    this.allocatable = { milliCpus: 4000, memoryMib: 7680 - pool!.hostMib - 100 };
+    this.allocatable = { milliCpus: 4000, memoryMib: 7680 - 100 };
     this.status = poolStatusOf(this.size, undefined, undefined);
   }
 

@@ -138,10 +138,12 @@ function planLimits({ limits, cpuCount }: SlurmObserved, { settings }: DesiredSl
 
 /** This comes last, so that a fault of the kubelet does not block SLURM. */
 function planReservation(
-  { reservation, cpuCount }: SlurmObserved,
-  { settings }: DesiredSlurm,
+  { reservation, cpuCount, waitingFor }: SlurmObserved,
+  { settings, isPooled }: DesiredSlurm,
 ): readonly SlurmAction[] {
-  const text = kubeletReservation(settings, cpuCount);
+  // A kubelet that restarts with a fixed share beside the placeholder pod would reject pods that fit.
+  if (!settings.pool && waitingFor?.includes("slurm")) return [];
+  const text = kubeletReservation(settings, cpuCount, isPooled);
   return text === reservation ? [] : [{ kind: "reserve", text }];
 }
 

@@ -7,19 +7,21 @@ type Settings = Pick<SlurmNodeSettings, "cpus" | "memoryMib" | "reserved" | "poo
  * fit beside all jobs, and the kernel limits all pods together to the memory that is left ("Reserve Compute Resources for System
  * Daemons" in Kubernetes' documentation).
  */
-export function kubeletReservation(settings: Settings, cpuCount: number): string {
+export function kubeletReservation(settings: Settings, cpuCount: number, isPooled = false): string {
   const configuration = {
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",
     ...reservedOf(settings, cpuCount),
+    // With cgroup v2, the default kills a notebook's server together with the kernel that exceeded the limit.
+    ...(isPooled && { singleProcessOOMKill: true }),
   };
   return `${JSON.stringify(configuration, null, 2)}\n`;
 }
 
 /** The jobs' memory is `systemReserved`, and that of the host's daemons is `kubeReserved`. The kubelet adds them up. */
 function reservedOf({ cpus, memoryMib, reserved, pool }: Settings, cpuCount: number): object {
-  // The placeholder pod withholds the jobs' part instead.
-  if (pool) return { kubeReserved: { memory: `${pool.hostMib}Mi` } };
+  // The placeholder pod withholds both instead.
+  if (pool) return {};
   const memory = `${memoryMib}Mi`;
   // A node's only CPU is shared: a kubelet without any would reject the control plane's own pods.
   if (!reserved) return { systemReserved: { ...(cpus < cpuCount && { cpu: String(cpus) }), memory } };

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Loan } from "@cluster-os/api";
 import { parseNodes, planRegistered, renderConfig } from "@cluster-os/slurm";
 import { silentLogger, Timeouts } from "@cluster-os/std";
-import { waitFor } from "@cluster-os/std/drivers";
+import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import { PoolHost } from "../../../src/roles/slurm/pool/host.ts";
 import { Lender } from "../../../src/roles/slurm/pool/lender.ts";
 
@@ -26,7 +26,7 @@ const POOL = {
 };
 const { signal } = new AbortController();
 const host = new PoolHost("/", new Timeouts(5));
-let lender = new Lender(host, undefined, silentLogger);
+let lender = new Lender(host, undefined, { clock: systemClock, logger: silentLogger });
 let loans: Loan[] = [];
 const seen: Record<string, unknown> = {};
 
@@ -94,7 +94,7 @@ await submit("large", "--mem=600M");
 await until("the large job's reason", async () => (await queue("%r", "large")) === "Resources");
 await sh("scancel --user=ada");
 await until("the large job to give way", async () => (await queue("%r", "large")) === "BeginTime");
-lender = new Lender(host, await host.load(), silentLogger);
+lender = new Lender(host, await host.load(), { clock: systemClock, logger: silentLogger });
 await lendUntil("S S S");
 seen["cancelled"] = {
   hasRun: existsSync("/root/large"),

@@ -5,7 +5,7 @@ import { StoredPlacement } from "../../placement.ts";
 import { renderCniConfig } from "../../render/cni.ts";
 import { renderContainerdConfig } from "../../render/containerd.ts";
 import { withApiName } from "../../render/hosts.ts";
-import { renderKubeletEnvironment, renderOomDropIn } from "../../render/kubelet.ts";
+import { renderKubeletEnvironment } from "../../render/kubelet.ts";
 import { API_SERVER_PATCH, renderPatches, shouldRequestMemory } from "../../render/patches.ts";
 import { PATHS, UNITS } from "../../settings.ts";
 import { attempt, type Context } from "../context.ts";
@@ -47,7 +47,6 @@ export async function configureKubeadmHost(
     await host.writeFile(`${PATHS.patches}/${name}`, patch, 0o644);
   }
   await host.writeFile(PATHS.kubeletEnvironment, renderKubeletEnvironment(placement.nodeName), 0o644);
-  await host.writeFile(PATHS.oomDropIn, renderOomDropIn(), 0o644);
   if ((await kubeletVersion(context)) === undefined) {
     await linkKubelet(context);
     await recordKubeletVersion(context, await installedVersion(context));

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { DesiredEnvironment } from "@cluster-os/api";
-import { jobFiles } from "@cluster-os/slurm";
+import { jobFiles, LOAN_SCRIPT } from "@cluster-os/slurm";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { JobUsage } from "../report.ts";
 
@@ -26,7 +26,8 @@ function loadsByName(script: string, name: string): boolean {
 export class JobUsageReader {
   readonly #stateDirectory: string;
   #searchedFor = "";
-  #found = new Map<number, readonly string[]>();
+  /** By job. A loan has no list: it can run for ever, and must not keep versions by its age. */
+  #found = new Map<number, readonly string[] | undefined>();
 
   constructor(stateDirectory: string) {
     this.#stateDirectory = stateDirectory;
@@ -55,11 +56,17 @@ export class JobUsageReader {
         .map((one) => one.default);
       this.#found.set(
         job,
-        versions.filter((id) => loaded.includes(id) || files.some((file) => file?.includes(id))),
+        script?.includes(LOAN_SCRIPT)
+          ? undefined
+          : versions.filter((id) => loaded.includes(id) || files.some((file) => file?.includes(id))),
       );
     }
-    const jobIds = { lowest: jobs[0] ?? 0, highest: jobs.at(-1) ?? 0 };
+    const others = jobs.filter((job) => !this.#found.has(job) || this.#found.get(job) !== undefined);
+    const jobIds = { lowest: others[0] ?? 0, highest: others.at(-1) ?? 0 };
     if (unread.length > JOBS_PER_ROUND) return { jobIds };
-    return { jobIds, jobEnvironments: [...new Set([...this.#found.values()].flat())].sort() };
+    return {
+      jobIds,
+      jobEnvironments: [...new Set([...this.#found.values()].flatMap((ids) => ids ?? []))].sort(),
+    };
   }
 }

@@ -1,5 +1,5 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { systemUnits, tryProgram } from "@cluster-os/host";
 import { LendingState, type Command } from "@cluster-os/slurm";
 import type { Timeouts } from "@cluster-os/std";
@@ -15,7 +15,15 @@ const POD_LIMITS = [PODS_SLICE, "kubepods"].flatMap((cgroup) => [
   `sys/fs/cgroup/${cgroup}/memory.max`,
   `sys/fs/cgroup/memory/${cgroup}/memory.limit_in_bytes`,
 ]);
+const HEADROOM_MIB = 512;
 const COMMAND_MS = 10_000;
+
+/** The memory of a cgroup that the kernel cannot reclaim. */
+async function usedMib(cgroup: string): Promise<number> {
+  const stat = (await readFileIfExists(join(cgroup, "memory.stat")))?.toString("utf8") ?? "";
+  const lines = stat.matchAll(/^(?:anon|shmem|total_rss|total_shmem) (\d+)$/gm);
+  return [...lines].reduce((sum, [, bytes]) => sum + Number(bytes), 0) / 2 ** 20;
+}
 
 /** The files, cgroups and programs that lending uses. Files are below `root`. */
 export class PoolHost {
@@ -55,10 +63,16 @@ export class PoolHost {
 
   /** The kubelet sets this limit only when it starts. systemd would undo a direct write to its slice at the next reload. */
   async limitPods(memoryMib: number, signal: AbortSignal): Promise<void> {
-    const bytes = String(Math.ceil(memoryMib) * 2 ** 20);
     for (const path of POD_LIMITS.map((one) => join(this.#root, one))) {
       const present = (await readFileIfExists(path))?.toString("utf8").trim();
-      if (present === undefined || present === bytes) continue;
+      if (present === undefined) continue;
+      // A lower limit must not kill pods that already use more than they requested. It follows their use down instead.
+      const floorMib = Math.min(
+        Number(present) / 2 ** 20 || Infinity,
+        (await usedMib(dirname(path))) + HEADROOM_MIB,
+      );
+      const bytes = String(Math.ceil(Math.max(memoryMib, floorMib)) * 2 ** 20);
+      if (present === bytes) continue;
       if (path.includes(PODS_SLICE))
         await systemUnits.setProperties(PODS_SLICE, { MemoryMax: bytes }, signal);
       await writeFile(path, bytes);
@@ -66,9 +80,9 @@ export class PoolHost {
   }
 
   /** Returns the command's output, or throws with its error output. */
-  async run([program, ...args]: Command, signal: AbortSignal): Promise<string> {
+  async run([program, ...args]: Command, signal: AbortSignal, baseMs = COMMAND_MS): Promise<string> {
     const { exitCode, stdout, stderr } = await tryProgram(program, args, {
-      timeoutMs: this.#timeouts.ms(COMMAND_MS),
+      timeoutMs: this.#timeouts.ms(baseMs),
       signal,
     });
     if (exitCode !== 0)

@@ -12,7 +12,8 @@ import {
   type LendingState,
   type NodeAllocation,
 } from "@cluster-os/slurm";
-import { describeError, type Logger } from "@cluster-os/std";
+import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
+import type { RoleContext } from "../../role.ts";
 import type { PoolHost } from "./host.ts";
 
 /** This node's part of the pool. */
@@ -21,15 +22,28 @@ export type NodePool = NonNullable<SlurmNodeSettings["pool"]> &
 
 /** System pods use more than they request, and so may take this fraction of the host's reserve. */
 const HOST_SLACK = 0.5;
+/** Limits the submissions of a loan whose job fails at once, or is always held. */
+const SUBMISSIONS_PER_MINUTE = 4;
+/** node-agent's first report waits for this query, and a failover may wait for that report. */
+const FIRST_QUERY_MS = 2000;
 
 /** Applies the lending plan to this node. */
 export class Lender {
   readonly #host: PoolHost;
   readonly #logger: Logger;
+  readonly #clock: Clock;
+  /** The submissions of the last minute. */
+  #submitted: readonly { readonly id: string; readonly at: Instant }[] = [];
+  #hasQueried = false;
   #state: LendingState | undefined;
   #allocation: NodeAllocation | undefined;
 
-  constructor(host: PoolHost, state: LendingState | undefined, logger: Logger) {
+  constructor(
+    host: PoolHost,
+    state: LendingState | undefined,
+    { clock, logger }: Pick<RoleContext, "clock" | "logger">,
+  ) {
+    this.#clock = clock;
     this.#host = host;
     this.#state = state;
     this.#logger = logger;
@@ -87,10 +101,12 @@ export class Lender {
 
   async #query(node: string, signal: AbortSignal): Promise<NodeAllocation | undefined> {
     const [ofNode, ofJobs] = allocationCommands(node);
+    const timeoutMs = this.#hasQueried ? undefined : FIRST_QUERY_MS;
+    this.#hasQueried = true;
     try {
       return parseAllocation(
         node,
-        await this.#host.run(ofNode, signal),
+        await this.#host.run(ofNode, signal, timeoutMs),
         await this.#host.run(ofJobs, signal),
       );
     } catch (error) {
@@ -108,7 +124,16 @@ export class Lender {
     this.#state = state;
   }
 
+  #maySubmit(id: string): boolean {
+    const now = this.#clock.now();
+    const recent = this.#submitted.filter(({ at }) => now - at < 60_000);
+    if (recent.filter((one) => one.id === id).length >= SUBMISSIONS_PER_MINUTE) return false;
+    this.#submitted = [...recent, { id, at: now }];
+    return true;
+  }
+
   async #act(action: LendAction, pool: NodePool, signal: AbortSignal): Promise<boolean> {
+    if (action.kind === "submit" && !this.#maySubmit(action.loan.id)) return false;
     const subject = action.kind === "submit" ? { loan: action.loan.comment } : { job: action.job };
     const result = await this.#host
       .run(lendCommand(action, pool.node, pool), signal)

@@ -8,7 +8,10 @@ import { configOf, type SlurmKube } from "../objects.ts";
 import type { PoolHost } from "./host.ts";
 import { Lender, type NodePool } from "./lender.ts";
 
-export interface PoolLoopOptions extends Pick<RoleContext, "self" | "watch" | "timeouts" | "logger"> {
+export interface PoolLoopOptions extends Pick<
+  RoleContext,
+  "self" | "watch" | "timeouts" | "clock" | "logger"
+> {
   readonly host: PoolHost;
   readonly kube: Pick<SlurmKube, "seen" | "changed">;
   /** A job has started or ended on this node, or its state in SLURM has changed. */
@@ -58,16 +61,16 @@ export class PoolLoop {
     return this.#pool === "none" ? {} : { pool: this.#lender.status(this.#pool) };
   }
 
-  /** Until its first placeholder exists, a node offers all of its memory to pods. */
+  /** Until its first placeholder exists, a node offers all of its memory to pods. A fixed split waits until the placeholder is gone. */
   get isReadyForJobs(): boolean {
     if (this.#name === undefined) return false;
     const settings = configOf(this.#options.kube.seen()?.config)?.nodes[this.#name];
-    return this.#lender?.isActive === true || !settings?.pool;
+    return settings?.pool ? this.#lender?.isActive === true : !readPlaceholder(this.#pod?.value);
   }
 
   async #round(signal: AbortSignal): Promise<number> {
-    const { host, kube, self, logger } = this.#options;
-    const lender = (this.#lender ??= new Lender(host, await host.load(), logger));
+    const { host, kube, self } = this.#options;
+    const lender = (this.#lender ??= new Lender(host, await host.load(), this.#options));
     const node = (this.#name = (await self(signal)).name);
     const objects = kube.seen();
     const config = configOf(objects?.config);
@@ -78,14 +81,12 @@ export class PoolLoop {
       await lender.leave(settings !== undefined, signal);
       return RESYNC_MS;
     }
-    const isFirst = typeof this.#pool !== "object";
-    this.#pool = { ...settings.pool, node, cpus: settings.cpus, memoryMib: settings.memoryMib };
+    const pool = { ...settings.pool, node, cpus: settings.cpus, memoryMib: settings.memoryMib };
     if (!this.#pod) {
       this.#pod = this.#options.watch(RESOURCES.pod, placeholderName(node));
       this.#pod.changed(this.#podChanges.notify);
     }
-    // The status is published after a round, and must not wait for a slurmctld that is down.
-    return isFirst ? STEP_MS : this.#lend(lender, this.#pool, signal);
+    return this.#lend(lender, pool, signal).finally(() => (this.#pool = pool));
   }
 
   async #lend(lender: Lender, pool: NodePool, signal: AbortSignal): Promise<number> {
@@ -102,6 +103,8 @@ export class PoolLoop {
     this.#isIdle = loans.length === 0 && free?.memoryMib === pool.memoryMib;
     if (this.#isIdle) return RESYNC_MS;
     if (hadEvent) return timeouts.ms(AFTER_EVENT_MS);
-    return !free || loans.some(({ granted }) => !granted) ? timeouts.ms(WAITING_MS) : RESYNC_MS;
+    return !free || loans.some(({ granted, job }) => !granted || job === undefined)
+      ? timeouts.ms(WAITING_MS)
+      : RESYNC_MS;
   }
 }
