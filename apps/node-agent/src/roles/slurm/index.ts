@@ -10,6 +10,7 @@ import { hasSlurm, slurmDriver } from "./drivers/slurm-driver.ts";
 import { openSlurmState } from "./drivers/state.ts";
 import { PoolHost } from "./pool/host.ts";
 import { PoolLoop } from "./pool/loop.ts";
+import { recurringJobsLoop } from "./recurring-jobs.ts";
 import { SlurmRole, type SlurmDriver } from "./role.ts";
 import { sharingModeLoop } from "./sharing-mode.ts";
 import type { SlurmState } from "./state.ts";
@@ -64,6 +65,7 @@ export function slurmRole(context: RoleContext, { driver, host, poolHost, state 
       ...checks.loops(),
       pool.loop(),
       lostFilesLoop({ host, self, logger }),
+      recurringJobsLoop({ host, kube, self }),
       sharingModeLoop({ host, kube, self }),
     ],
     status: () => {

@@ -52,6 +52,11 @@ export class CheckedHost {
     return runProgram(join(this.#root, "usr/bin", program), args, options);
   }
 
+  async stopRecurringJobs(users: readonly string[], signal: AbortSignal): Promise<void> {
+    const options = { timeoutMs: this.#timeouts.ms(SLURM_MS), signal };
+    await runProgram(join(this.#root, "usr/lib/cluster-os/libexec/slurm-stop-recurring"), users, options);
+  }
+
   /** Throws if the directory is not writable, as after a disk error. */
   async disk(path: string): Promise<DiskFacts> {
     await access(join(this.#root, path), constants.W_OK);

@@ -105,7 +105,10 @@ export async function recordConfig(
 ): Promise<void> {
   if ((await scontrol(["ping"], timeouts, signal)).failed) return;
   const ran = await readConfig();
-  if (ran.hash === (await readHash(SLURM_PATHS.controller))) await writeRecord({ ran, refused });
+  if (ran.hash !== (await readHash(SLURM_PATHS.controller))) return;
+  // The files may have been installed while slurmctld was down.
+  await recountJobs(ran.files, timeouts, signal);
+  await writeRecord({ ran, refused });
 }
 
 /** The installed configuration. */

@@ -1,0 +1,21 @@
+import { expect } from "chai";
+import { renderConfig } from "../src/render.ts";
+import { node } from "./fixtures.ts";
+import { runBefore } from "./queue.ts";
+
+describe("users' recurring jobs and sessions", () => {
+  const result = runBefore("accounts.sh", { first: renderConfig("default", {}, [node("n-a")]).files });
+
+  const table = [
+    ["stops only the given users' recurring jobs", "queue", "ada once\nalan once\ngrace recurring"],
+    [
+      "keeps their entries as comments",
+      "table",
+      "#DISABLED: #SCRON --mem=10M --job-name=recurring\n#DISABLED: @yearly true",
+    ],
+    ["leaves an administrator's OOM score alone", "scores", "999\n1000"],
+    ["gives a login room above the user's files, up to half of 8 GiB", "limits", "2048\n2176\n4224"],
+  ] as const;
+  for (const [title, name, expected] of table)
+    it(title, async () => expect(await result(name)).to.equal(expected));
+});
