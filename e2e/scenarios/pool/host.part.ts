@@ -57,13 +57,13 @@ export function hostLimits(lab: Lab): void {
       // The lab's nodes share one host's memory, so the test lowers the limit. The next login restores it.
       const [ready, lowered] = ["/tmp/pool-session-ready", "/tmp/pool-session-lowered"];
       const until = (file: string): string => `timeout 60 sh -c 'until [ -e ${file} ]; do sleep 0.2; done'`;
-      const greedy = `echo 'python3 -c "bytes([1]) * (600 << 20)"; true' | bash --login -i 2>&1`;
+      const greedy = `echo 'python3 -c "bytes([1]) * (600 << 20)"; echo status $?' | bash --login -i 2>&1`;
       try {
         const [output] = await Promise.all([
           session(`touch ${ready}; ${until(lowered)}; ${greedy}`),
           node.machine.run(["sh", "-ec", `${until(ready)}; echo 200M >${LIMIT_FILE}; touch ${lowered}`]),
         ]);
-        expect(output).to.include("Killed").and.include("Run it as a job: srun");
+        expect(output).to.include("status 137").and.include("Run it as a job: srun");
       } finally {
         await node.machine.run(["rm", "--force", ready, lowered]);
         await session("true");

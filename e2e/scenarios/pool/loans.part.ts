@@ -37,7 +37,8 @@ export function loans(lab: Lab): void {
 
   it("a job without --mem gets its CPU's share", async () => {
     const share = (await sinfo("%m")) / (await sinfo("%c"));
-    expect(Number(await srun("printenv", "SLURM_MEM_PER_CPU"))).to.be.within(share * 0.87, share);
+    const memory = await srun("sh", "-c", "squeue --noheader --noconvert --jobs=$SLURM_JOB_ID --format=%m");
+    expect(Number.parseInt(memory)).to.be.within(share * 0.87, share);
   });
 
   it("a pod with 60% of the memory starts as its owner's loan, and a job of that size waits for it", async () => {
