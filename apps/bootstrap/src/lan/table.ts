@@ -67,13 +67,11 @@ export class LanTable {
   /** Never throws, because a failure must not stop a node from leaving. */
   async remove(): Promise<void> {
     this.#address = undefined;
-    await this.#driver
-      .remove()
-      .catch((error: unknown) =>
-        this.#logger.warn("could not remove the translation of LAN addresses", {
-          error: describeError(error),
-        }),
-      );
+    await this.#driver.remove().catch((error: unknown) =>
+      this.#logger.warn("could not remove the translation of LAN addresses", {
+        error: describeError(error),
+      }),
+    );
   }
 
   /** The table carries a digest of its rules, so that a restart leaves it alone. */

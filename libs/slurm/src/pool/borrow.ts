@@ -151,8 +151,11 @@ function queue(
   const hasRoom = (account: Account): boolean => spareMib(account, pod) >= 0 && hasCpus(account, pod);
   const chosen =
     holders.find(hasRoom) ??
-    // Replicas spread. Other pods fill one node after another, which leaves whole nodes to jobs.
-    lowest(open.filter(hasRoom), (one) => [replicasOn(one, pod, waiting), spareMib(one, pod)]) ??
+    // Replicas spread. Other pods fill one node until it has a pod for each CPU, which leaves whole nodes to jobs.
+    lowest(open.filter(hasRoom), (one) => [
+      replicasOn(one, pod, waiting) + podsPerCpu(one),
+      spareMib(one, pod),
+    ]) ??
     holders[0] ??
     // Jobs end sooner than pods.
     lowest(open, (one) => [total(one.loans).memoryMib - one.node.status.memoryMib, -spareMib(one, pod)]);
@@ -205,6 +208,10 @@ function replicasOn(
 ): number {
   const pods = [...node.pods, ...loans.flatMap(({ podUid }) => waiting.get(podUid) ?? [])];
   return group === undefined ? 0 : pods.filter((pod) => pod.group === group).length;
+}
+
+function podsPerCpu({ node, loans }: Account): number {
+  return Math.floor(loans.length / node.status.cpus);
 }
 
 function lowest(accounts: readonly Account[], rank: (one: Account) => [number, number]): Account | undefined {

@@ -78,6 +78,13 @@ describe("loans", () => {
     expect(model.nodes.map(({ pods }) => pods.length)).to.deep.equal([2, 2, 2]);
   });
 
+  it("fill one node with a small pod for each CPU, and then the next", () => {
+    const model = new Model(3);
+    model.waiting = Array.from({ length: 6 }, () => pod(256));
+    model.run(30);
+    expect(model.nodes.map(({ jobs }) => jobs.length)).to.deep.equal([4, 2, 0]);
+  });
+
   it("hold a CPU for each whole CPU that a node's pods request together", () => {
     const { model, node } = oneNode();
     for (const milliCpus of [400, 400, 400, 1000]) {

@@ -65,7 +65,7 @@ export class PoolLoop {
   get isReadyForJobs(): boolean {
     if (this.#name === undefined) return false;
     const settings = configOf(this.#options.kube.seen()?.config)?.nodes[this.#name];
-    return settings?.pool ? this.#lender?.isActive === true : !readPlaceholder(this.#pod?.value);
+    return settings?.pool ? this.#lender?.isActive === true : this.#pod?.value === undefined;
   }
 
   async #round(signal: AbortSignal): Promise<number> {
