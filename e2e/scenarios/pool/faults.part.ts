@@ -24,11 +24,15 @@ export function faults(lab: Lab): void {
     await eventually("the job is eligible", makeRivalEligible);
     const before = await loansOn(node, "%i %T");
     await fault();
+    await expectLoan(before);
+  }
+
+  async function expectLoan(lost: string): Promise<void> {
     const isRestored = async () =>
       expect(await loansOn(node, "%i %T"))
         .to.match(/^\d+ SUSPENDED$/)
-        .and.not.equal(before);
-    await eventually("a new job holds the loan", isRestored, 8 * MINUTE_MS);
+        .and.not.equal(lost);
+    await eventually("a job holds the loan", isRestored, 8 * MINUTE_MS);
     expect(await sh(`test -e ${MARKER} || echo no`), "the job has not run").to.equal("no\n");
   }
 
@@ -60,28 +64,34 @@ export function faults(lab: Lab): void {
       await kubectl(...remove, placeholderName(node.name));
     }));
 
-  it("the loan's job is cancelled while the node has no API", async () => {
+  it("the loan's job is cancelled while no node can reach the API", async () => {
     const table = "table ip pool_test";
-    await sh(
+    const everywhere = async (script: string) =>
+      Promise.all((await lab.machines()).map((machine) => machine.run(["sh", "-c", script])));
+    await everywhere(
       `nft 'add ${table}; add chain ip pool_test out { type filter hook output priority 0; }; add rule ip pool_test out tcp dport { 6443, 7443 } reject with tcp reset'`,
     );
     try {
       await expectNewLoanAfter(() => sh(`scancel --name=pod-loan@${node.name}`));
     } finally {
-      await sh(`nft delete ${table}`);
+      await everywhere(`nft delete ${table}`);
     }
     expect(await podPhase("holder")).to.equal("Running");
   });
 
   it("the node loses power, the controller fails over, and the node returns", async () => {
     await timed("SLURM is ready for a failover", isFailoverReady);
-    await expectNewLoanAfter(async () => {
-      await node.machine.kill();
-      await timed("another controller", async () => ((await controller()) ?? node.name) !== node.name);
-      await node.machine.start();
-    });
+    expect(await controller()).to.equal(node.name);
+    await eventually("the job is eligible", makeRivalEligible);
+    await node.machine.kill();
+    await timed("another controller", async () => ((await controller()) ?? node.name) !== node.name);
+    await node.machine.start();
     await timed("all Ready", () => allReady(3));
     await waitForPod("holder");
+    const runSmallJob = () => sh(`srun --immediate=20 --nodelist=${node.name} --mem=100M true`);
+    await eventually("the node runs jobs again", runSmallJob, 8 * MINUTE_MS);
+    // slurmctld may keep a suspended job through the node's reboot.
+    await expectLoan("");
   });
 
   it("the job runs once the pod is gone", async () => {
