@@ -4,6 +4,7 @@ import { planCleanup, type CleanupAction, type Leftovers } from "../cleanup.ts";
 import { LabError } from "../lab-error.ts";
 import type { LabNames } from "../names.ts";
 import { exists, findCgroups, membersOf, readCgroupInfo, removeCgroup } from "./cgroup-files.ts";
+import { thaw } from "./freezer.ts";
 import { abortFuseMountsOf } from "./fuse.ts";
 import { listNamespaces, NAMESPACES, removeVeth, removeNamespace } from "./ip.ts";
 import {
@@ -126,7 +127,7 @@ async function perform(action: CleanupAction): Promise<void> {
 }
 
 const EXIT_TIMEOUT_MS = 15_000;
-/** A killed process that is still there after this long may be waiting for a FUSE server. */
+/** A killed process that is still there after this long may be frozen, or waiting for a FUSE server. */
 const STUCK_MS = 1_000;
 
 /** Kills processes and waits until they have exited. Compares start times, because the PIDs may be reused meanwhile. */
@@ -139,8 +140,8 @@ async function killAll(pids: readonly number[]): Promise<void> {
   for (const { pid } of victims) signalProcess(pid, "SIGKILL");
   const started = performance.now();
   const haveExited = async (): Promise<boolean> => {
-    const left = await remaining();
-    if (performance.now() - started > STUCK_MS) await abortFuseMountsOf(left.map(({ pid }) => pid));
+    const left = (await remaining()).map(({ pid }) => pid);
+    if (performance.now() - started > STUCK_MS) await Promise.all([thaw(left), abortFuseMountsOf(left)]);
     return left.length === 0;
   };
   try {
