@@ -8,6 +8,7 @@ import { createPod, loansOn, podPhase, totalMib, waitForPod } from "../../suppor
 import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
+import { uniqueName } from "../../support/users.ts";
 
 const MARKER = "/root/rival-ran";
 
@@ -33,6 +34,7 @@ export function faults(lab: Lab): void {
         .to.match(/^\d+ SUSPENDED$/)
         .and.not.equal(lost);
     await eventually("a job holds the loan", isRestored, 8 * MINUTE_MS);
+    await timed("the job still waits", async () => (await jobState(node.machine, rival)) === "PENDING");
     expect(await sh(`test -e ${MARKER} || echo no`), "the job has not run").to.equal("no\n");
   }
 
@@ -45,11 +47,17 @@ export function faults(lab: Lab): void {
     await createPod("holder", node, memoryMib);
     await waitForPod("holder");
     await eventually("one loan", async () => expect(await loansOn(node, "%T")).to.equal("SUSPENDED"));
+    const jobName = uniqueName("rival");
     rival = await submit(
       node.machine,
       `--nodelist=${node.name}`,
+      `--job-name=${jobName}`,
       `--mem=${memoryMib}M`,
       `--wrap=touch ${MARKER}`,
+    );
+    // A failover loses a job that slurmctld has not saved yet.
+    await eventually("the job is saved", () =>
+      sh(`grep --quiet ${jobName} /var/lib/slurm/slurmctld/job_state`),
     );
   });
 
@@ -86,10 +94,10 @@ export function faults(lab: Lab): void {
     await node.machine.kill();
     await timed("another controller", async () => ((await controller()) ?? node.name) !== node.name);
     await node.machine.start();
-    await timed("all Ready", () => allReady(3));
-    await waitForPod("holder");
     const runSmallJob = () => sh(`srun --immediate=20 --nodelist=${node.name} --mem=100M true`);
     await eventually("the node runs jobs again", runSmallJob, 8 * MINUTE_MS);
+    await timed("all Ready", () => allReady(3));
+    await waitForPod("holder");
     // slurmctld may keep a suspended job through the node's reboot.
     await expectLoan("");
   });
