@@ -103,7 +103,14 @@ describe("slurm-operator's permissions on a real API server", function () {
       namespace: NAMESPACE,
       allowed: false,
     },
-    { name: "creates pods", args: ["create", "pods"], namespace: NAMESPACE, allowed: false },
+    {
+      name: "creates pods (a policy limits them to placeholders)",
+      args: ["create", "pods"],
+      namespace: NAMESPACE,
+      allowed: true,
+    },
+    { name: "creates pods elsewhere", args: ["create", "pods"], namespace: "x", allowed: false },
+    { name: "deletes pods elsewhere", args: ["delete", "pods/a"], namespace: "x", allowed: false },
     { name: "creates Roles", args: ["create", "roles"], namespace: NAMESPACE, allowed: false },
   ];
   for (const { name, args, namespace, allowed } of permissions) {
