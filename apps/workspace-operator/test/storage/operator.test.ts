@@ -6,6 +6,7 @@ import {
   readStorageSecret,
   revocationObject,
   SharedFilesystem,
+  SlurmCluster,
   StorageNodeSpec,
   storageSecretData,
   type SharedFilesystemObject,
@@ -69,7 +70,7 @@ describe("the storage controller on an API server in memory", function () {
   }
 
   before(async () => {
-    const own = [ClusterNode, ClusterUser, SharedFilesystem].map((definition) =>
+    const own = [ClusterNode, ClusterUser, SharedFilesystem, SlurmCluster].map((definition) =>
       resourceOfDefinition(definition),
     );
     fake = await FakeApiServer.start([
