@@ -1,6 +1,6 @@
 /** The JSON that environment-builder reads and writes. */
 import { z } from "zod";
-import { EnvironmentId, EnvironmentImage, type EnvironmentSolution } from "./fields.ts";
+import { EnvironmentId, EnvironmentImage, EnvironmentUpload, type EnvironmentSolution } from "./fields.ts";
 import { MAX_REPORTED_PACKAGES } from "./names.ts";
 
 const version = z.literal(1);
@@ -19,16 +19,23 @@ export const ENVIRONMENT_FILES = {
 export const EnvironmentBuildRequest = z.object({
   version,
   channels: Texts,
+  /** Those of `channels` that the file does not list. `nodefaults` removes them. */
+  addedChannels: Texts.optional(),
+  /** The channel that stands in for Anaconda's `defaults`, and may lack its exact versions and builds. */
+  replacementChannel: z.string().optional(),
   dependencies: Texts,
   pip: z
     .object({
       requirements: Texts,
+      constraints: Texts.optional(),
       indexUrl: z.string().optional(),
       extraIndexUrls: Texts.optional(),
       findLinks: Texts.optional(),
       pre: z.boolean().optional(),
     })
     .optional(),
+  /** The local packages that `pip.requirements` names as upload:///SHA256/FILE. */
+  uploads: z.array(EnvironmentUpload).readonly().optional(),
   variables: Variables.optional(),
   cuda: z.string().optional(),
   imports: Texts.optional(),

@@ -18,6 +18,19 @@ export const EnvironmentImage = z.object({
 });
 export type EnvironmentImage = z.infer<typeof EnvironmentImage>;
 
+/** A local wheel, source archive or packed folder that the command line has copied to the shared file system. */
+export const EnvironmentUpload = z.object({
+  sha256: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .describe("Checksum of the copy."),
+  fileName: z
+    .string()
+    .regex(/^[A-Za-z0-9_][A-Za-z0-9_.+!-]{0,254}$/)
+    .describe("File name of the wheel or archive."),
+});
+export type EnvironmentUpload = z.infer<typeof EnvironmentUpload>;
+
 /** What the solver chose. */
 export const EnvironmentSolution = z.object({
   packages: z

@@ -21,6 +21,11 @@ export function environmentStorePath(id: string): string {
   return `${ENVIRONMENTS_STORE_DIRECTORY}/${id}`;
 }
 
+/** The directory with an environment's local packages, each named by its SHA-256. Only root can read it. */
+export function environmentUploadsPath(name: string): string {
+  return `${ENVIRONMENTS_STORE_DIRECTORY}/uploads/${name}`;
+}
+
 export const ENVIRONMENTS_STATE_DIRECTORY = "/var/lib/cluster-os-environments";
 export const ENVIRONMENTS_RUN_DIRECTORY = "/run/cluster-os-environments";
 
@@ -60,6 +65,8 @@ export const MAX_ENVIRONMENTS = 64;
 /** The most versions of all environments together. */
 export const MAX_ENVIRONMENT_VERSIONS = 256;
 export const MAX_ENVIRONMENT_FILE_LENGTH = 65_536;
+/** The most requirements files, and the most local packages, that one environment can name. */
+export const MAX_ENVIRONMENT_LOCAL_FILES = 32;
 export const MAX_ENVIRONMENT_MESSAGE_LENGTH = 8192;
 /** The most packages that a status lists. The lock has all of them. */
 export const MAX_REPORTED_PACKAGES = 64;

@@ -37,6 +37,10 @@ export const EnvironmentsNodeStatus = z.object({
     .record(z.string(), EnvironmentId)
     .optional()
     .describe("The version that `module load` gives on this node, by the environment's name."),
+  buildsSources: z
+    .boolean()
+    .optional()
+    .describe("Whether the node can build pip packages from source, and supports constraints."),
   build: EnvironmentBuildReport.optional().describe("The build that is assigned to this node."),
   message: z.string().max(1024).optional().describe("A problem that affects all environments."),
 });

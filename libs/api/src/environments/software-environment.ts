@@ -11,8 +11,16 @@ import {
   EnvironmentId,
   EnvironmentImage,
   EnvironmentSolution,
+  EnvironmentUpload,
 } from "./fields.ts";
-import { MAX_ENVIRONMENT_FILE_LENGTH, MAX_ENVIRONMENT_VERSIONS, MAX_ENVIRONMENTS } from "./names.ts";
+import {
+  MAX_ENVIRONMENT_FILE_LENGTH,
+  MAX_ENVIRONMENT_LOCAL_FILES,
+  MAX_ENVIRONMENT_VERSIONS,
+  MAX_ENVIRONMENTS,
+} from "./names.ts";
+
+const LocalPath = z.string().min(1).max(1024).describe("The path, relative to the folder of `file`.");
 
 export const SoftwareEnvironmentSpec = withRules(
   z.object({
@@ -21,7 +29,22 @@ export const SoftwareEnvironmentSpec = withRules(
       .min(1)
       .max(MAX_ENVIRONMENT_FILE_LENGTH)
       .optional()
-      .describe("The text of a conda environment.yml."),
+      .describe("The text of a conda environment.yml or a pip requirements.txt."),
+    includes: listMap(
+      z.object({
+        path: LocalPath,
+        text: z.string().max(MAX_ENVIRONMENT_FILE_LENGTH).describe("The file's text."),
+      }),
+      ["path"],
+      MAX_ENVIRONMENT_LOCAL_FILES,
+      "The requirements files that `file` names with -r or -c.",
+    ),
+    uploads: listMap(
+      EnvironmentUpload.extend({ path: LocalPath }),
+      ["path"],
+      MAX_ENVIRONMENT_LOCAL_FILES,
+      "The local packages that `cluster-os env create` or `update` has copied to the shared file system.",
+    ),
     image: EnvironmentImage.omit({ sizeBytes: true })
       .optional()
       .describe("An image that `cluster-os env import` has copied to the shared file system."),
