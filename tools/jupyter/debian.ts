@@ -13,13 +13,20 @@ const BUILDER = join(REPOSITORY, "tools/root-tree/packages.sh");
 const PACKAGES = [
   "ca-certificates",
   "curl",
+  "git",
   "less",
   "libnss-wrapper",
   // The wheel of pyzmq expects it from the system.
   "libstdc++6",
+  "nano",
+  "openssh-client",
   "procps",
   `${PYTHON}-venv`,
+  "rsync",
   "tini",
+  "unzip",
+  "vim-tiny",
+  "wget",
 ];
 
 /** Files that describe the build or its host. */
@@ -32,6 +39,9 @@ const HOST_FILES = [
 ];
 const EMPTIED = [
   "etc/apt/sources.list.d",
+  // git depends on Perl's library only for gitweb. Every node would have to unpack it before the hub starts.
+  "usr/lib/x86_64-linux-gnu/perl",
+  "usr/share/perl",
   "var/cache/apt",
   "var/cache/debconf",
   "var/lib/apt/lists",

@@ -22,9 +22,14 @@ pip=(/usr/share/python-wheels/pip-*.whl)
 "$prefix/bin/python" "${pip[0]}/pip" install --quiet --no-index --no-deps --no-compile --no-cache-dir --root-user-action=ignore /mnt/*.whl
 "$prefix/bin/python" "${pip[0]}/pip" check --no-cache-dir
 
-# Source maps and the Kubernetes client's generated tests are large, and nothing loads them.
+# The default kernel's Python. Its bin comes first in PATH, where an activate script would take over `source activate NAME`.
+python3.13 -m venv --without-pip --without-scm-ignore-files --system-site-packages "$prefix/kernel"
+rm "$prefix"/kernel/bin/[aA]ctivate*
+
+# Source maps and the packages' own tests are large, and nothing loads them.
 find "$prefix" -name '*.js.map' -delete
 rm -rf "$prefix"/lib/python3.13/site-packages/kubernetes_asyncio/{test,e2e_test,docs}
+find "$prefix"/lib/python3.13/site-packages/{matplotlib,mpl_toolkits,numpy,pandas,scipy,sklearn} -name tests -prune -exec rm -r {} +
 chmod --recursive u=rwX,go=rX "$prefix"
 
 # Users cannot write bytecode into the tree. The package resets file times, so the bytecode must not depend on them.

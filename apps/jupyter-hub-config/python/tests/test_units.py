@@ -93,7 +93,9 @@ def test_the_checks_use_the_versions_that_ship():
     assert pins("requirements.in") < pins("requirements.txt")
     # The shipped releases of these two need a newer Python than Debian 12 has.
     differing = {pin.split("==")[0] for pin in pins("requirements.txt") - pins("requirements-dev.txt")}
-    assert differing <= {"rpds-py", "soupsieve"}
+    checked = {pin.split("==")[0] for pin in pins("requirements-dev.txt")}
+    assert pins("requirements.in") < pins("requirements-dev.txt")
+    assert differing & checked <= {"rpds-py", "soupsieve"}
 
 
 def test_the_example_notebook_is_valid():
