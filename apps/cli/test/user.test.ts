@@ -57,7 +57,7 @@ describe("user: input", function () {
 
   for (const [text, message] of [
     [`-----BEGIN ${PRIVATE_LABEL}-----\nsecret`, "private key"],
-    [`command="secret" ${KEY}`, "line 1 of key does not start with a key type"],
+    [`command="secret" ${KEY}`, "key: line 1 does not start with a key type"],
     ["", "contains no key"],
     ["secret".repeat(20_000), "too large"],
   ] as const) {

@@ -1,10 +1,11 @@
 /** The schema of a node's config file, and a parser that accepts what text editors do to YAML and explains every problem. */
 export * from "./check.ts";
 export { withJoinKey } from "./edit.ts";
-export { decodeConfigFile, MAX_CONFIG_FILE_BYTES } from "./encoding.ts";
+export { decodeConfigFile, encodingOf, MAX_CONFIG_FILE_BYTES } from "./encoding.ts";
 export * from "./error.ts";
 export { nearest } from "./nearest.ts";
 export { parseConfigFile } from "./parse.ts";
+export * from "./public-keys.ts";
 export * from "./schema/accounts.ts";
 export * from "./schema/config-file.ts";
 export type { ConfigInstall } from "./schema/install.ts";

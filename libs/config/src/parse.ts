@@ -5,6 +5,7 @@ import { ConfigFileError, type ConfigProblem } from "./error.ts";
 import { describeIssue, valueAt, type Path } from "./messages.ts";
 import { repair } from "./repair.ts";
 import { describeSyntaxError, foreignContent } from "./syntax.ts";
+import { unwrapKeys } from "./unwrap-keys.ts";
 import { REJECTED, ValueReader } from "./values.ts";
 
 /** More problems than this do not fit on a console. */
@@ -27,9 +28,10 @@ export function parseConfigFile(text: string, path: string = CONFIG_FILE_PATH): 
   const source = withoutPadding(text).replaceAll(/\r{0,2}\n|\r/g, "\n");
   const asWritten = read(source);
   if ("config" in asWritten) return asWritten.config;
-  const foreign = foreignContent(source);
+  const unwrapped = unwrapKeys(source);
+  const foreign = foreignContent(unwrapped);
   if (foreign) throw new ConfigFileError(path, [foreign]);
-  const repaired = read(repair(source));
+  const repaired = read(repair(unwrapped));
   if ("config" in repaired) return repaired.config;
   // In a file with other line ends, a stray CR may be part of a comment.
   const withStrayCr = text.includes("\n") && /\r(?!\n)/.test(text) ? read(text) : repaired;

@@ -123,14 +123,14 @@ describe("the config file as users save it", () => {
       /^2: this is a PuTTY private key/,
     ],
     [
-      "a PuTTY public key",
+      "half of a PuTTY public key",
       'sshKeys:\n  -\n---- BEGIN SSH2 PUBLIC KEY ----\nComment: "a"',
       /^3: this public key is in the format that PuTTY saves/,
     ],
     [
-      "a wrapped public key",
-      `sshKeys:\n  - ${RSA.replaceAll(/.{76}/g, "$&\n")}\nexpect: 3`,
-      /^2: sshKeys entry 1 has a line break/,
+      "half of a wrapped public key",
+      `sshKeys:\n  - ${RSA.slice(0, 200).replaceAll(/.{76}/g, "$&\n")}\nexpect: 3`,
+      /^2: sshKeys entry 1 is incomplete/,
     ],
   ] as const) {
     it(`explains ${name}`, () => {

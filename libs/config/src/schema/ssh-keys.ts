@@ -22,17 +22,17 @@ export function splitSshKeys(text: string): readonly string[] {
   return text.replaceAll(/\s+/g, " ").split(/ (?=(?:ssh|ecdsa|sk)-[\w@.-]{1,40} AAAA)/);
 }
 
-/** Explains a line that starts a key in a format other than OpenSSH's public key format. */
+/** Explains a line that starts a private key, or a public key that `unwrapKeys` could not convert. */
 export function foreignKeyProblem(line: string): string | undefined {
   if (/BEGIN [A-Z0-9 ]{0,20}PRIVATE KEY/.test(line))
-    return `this is a private key, which must stay secret; remove it and ${FIX}`;
+    return `this is a private key, which must stay secret; in its place, ${FIX}`;
   const putty = 'copy the text under "Public key for pasting into OpenSSH authorized_keys file" in PuTTYgen';
   if (line.includes("PuTTY-User-Key-File"))
-    return `this is a PuTTY private key (.ppk), which must stay secret; remove it and ${putty}`;
+    return `this is a PuTTY private key (.ppk), which must stay secret; in its place, ${putty}`;
   if (line.includes("BEGIN SSH2 PUBLIC KEY"))
-    return `this public key is in the format that PuTTY saves; ${putty}, or convert it with \`ssh-keygen -i -f FILE\``;
+    return `this public key is in the format that PuTTY saves, but is incomplete or damaged; ${putty}`;
   if (/BEGIN (RSA )?PUBLIC KEY/.test(line))
-    return "this public key is in PEM format; convert it with `ssh-keygen -i -m PKCS8 -f FILE`";
+    return `this public key in PEM format is damaged, or of a type that SSH does not use; ${FIX}`;
   return undefined;
 }
 
@@ -52,7 +52,8 @@ export function sshKeyProblem(key: string): string | undefined {
     : `is incomplete or damaged; ${FIX}`;
 }
 
-function isKeyData(type: string, base64: string): boolean {
+/** Whether `base64` is a whole public key of this type. */
+export function isKeyData(type: string, base64: string): boolean {
   const bytes = Buffer.from(base64, "base64");
   if (bytes.toString("base64") !== base64) return false;
   const parts: Buffer[] = [];
