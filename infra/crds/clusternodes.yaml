@@ -808,6 +808,9 @@ spec:
                       type: integer
                       minimum: 0
                       format: int64
+                    hasDottedNames:
+                      description: Whether the node read names with a dot from that revision. Older nodes skip them.
+                      type: boolean
                     problems:
                       description: Users whose account on this node is not in the desired state.
                       maxItems: 512
@@ -1278,6 +1281,9 @@ spec:
                       additionalProperties:
                         type: string
                         pattern: ^[0-9a-f]{16}$
+                    buildsSources:
+                      description: Whether the node can build pip packages from source, and supports constraints.
+                      type: boolean
                     build:
                       description: The build that is assigned to this node.
                       type: object

@@ -65,8 +65,8 @@ spec:
                   minLength: 1
                   maxLength: 31
                   x-kubernetes-validations:
-                    - rule: self.matches(r"^[a-z][a-z0-9_-]{0,30}$")
-                      message: a user name must start with a lowercase letter and have up to 31 lowercase letters, digits, _ and -
+                    - rule: self.matches(r"^[a-z]([a-z0-9._-]{0,29}[a-z0-9_-])?$")
+                      message: a user name must start with a lowercase letter, have up to 31 lowercase letters, digits, dots, _ and -, and not end with a dot
                     - rule: "!(self in [\"root\",\"daemon\",\"bin\",\"sys\",\"sync\",\"games\",\"man\",\"lp\",\"mail\",\"news\",\"uucp\",\"proxy\",\"www-data\",\"backup\",\"list\",\"irc\",\"nobody\",\"adm\",\"audio\",\"cdrom\",\"dialout\",\"dip\",\"disk\",\"fax\",\"floppy\",\"kmem\",\"nogroup\",\"operator\",\"plugdev\",\"sasl\",\"shadow\",\"src\",\"staff\",\"sudo\",\"tape\",\"tty\",\"users\",\"utmp\",\"video\",\"voice\",\"messagebus\",\"sshd\",\"slurm\",\"munge\",\"etcd\",\"haproxy\",\"chrony\",\"rdma\",\"cluster-os\",\"cluster-os-users\",\"ceph\",\"cephadm\",\"mysql\",\"slurmrestd\",\"jupyterhub\",\"avahi\",\"polkitd\",\"tss\",\"uuidd\",\"dhcpcd\",\"dnsmasq\",\"tcpdump\",\"syslog\",\"nvidia-persistenced\",\"admin\",\"clock\",\"crontab\",\"input\",\"kvm\",\"lxd\",\"netdev\",\"render\",\"sgx\",\"ssh\",\"ssl-cert\"]) && !self.startsWith('systemd-') && !self.startsWith('cluster-os-')"
                       message: this name is reserved for a system user; choose another name
                 uid:
@@ -179,7 +179,7 @@ spec:
                   format: int64
               description: The observed state of the user.
           x-kubernetes-validations:
-            - rule: (has(self.spec) && has(self.spec.loginName)) || (self.metadata.name.matches(r"^[a-z][a-z0-9_-]{0,30}$"))
-              message: a user name must start with a lowercase letter and have up to 31 lowercase letters, digits, _ and -
+            - rule: (has(self.spec) && has(self.spec.loginName)) || (self.metadata.name.matches(r"^[a-z]([a-z0-9._-]{0,29}[a-z0-9_-])?$"))
+              message: a user name must start with a lowercase letter, have up to 31 lowercase letters, digits, dots, _ and -, and not end with a dot
             - rule: (has(self.spec) && has(self.spec.loginName)) || (!(self.metadata.name in ["root","daemon","bin","sys","sync","games","man","lp","mail","news","uucp","proxy","www-data","backup","list","irc","nobody","adm","audio","cdrom","dialout","dip","disk","fax","floppy","kmem","nogroup","operator","plugdev","sasl","shadow","src","staff","sudo","tape","tty","users","utmp","video","voice","messagebus","sshd","slurm","munge","etcd","haproxy","chrony","rdma","cluster-os","cluster-os-users","ceph","cephadm","mysql","slurmrestd","jupyterhub","avahi","polkitd","tss","uuidd","dhcpcd","dnsmasq","tcpdump","syslog","nvidia-persistenced","admin","clock","crontab","input","kvm","lxd","netdev","render","sgx","ssh","ssl-cert"]) && !self.metadata.name.startsWith('systemd-') && !self.metadata.name.startsWith('cluster-os-'))
               message: this name is reserved for a system user; choose another name

@@ -310,10 +310,12 @@ spec:
                         minLength: 1
                         maxLength: 31
                         x-kubernetes-validations:
-                          - rule: self.matches(r"^[a-z][a-z0-9_-]{0,30}$")
-                            message: a user name must start with a lowercase letter and have up to 31 lowercase letters, digits, _ and -
+                          - rule: self.matches(r"^[a-z]([a-z0-9._-]{0,29}[a-z0-9_-])?$")
+                            message: a user name must start with a lowercase letter, have up to 31 lowercase letters, digits, dots, _ and -, and not end with a dot
                           - rule: "!(self in [\"root\",\"daemon\",\"bin\",\"sys\",\"sync\",\"games\",\"man\",\"lp\",\"mail\",\"news\",\"uucp\",\"proxy\",\"www-data\",\"backup\",\"list\",\"irc\",\"nobody\",\"adm\",\"audio\",\"cdrom\",\"dialout\",\"dip\",\"disk\",\"fax\",\"floppy\",\"kmem\",\"nogroup\",\"operator\",\"plugdev\",\"sasl\",\"shadow\",\"src\",\"staff\",\"sudo\",\"tape\",\"tty\",\"users\",\"utmp\",\"video\",\"voice\",\"messagebus\",\"sshd\",\"slurm\",\"munge\",\"etcd\",\"haproxy\",\"chrony\",\"rdma\",\"cluster-os\",\"cluster-os-users\"]) && !self.startsWith('systemd-')"
                             message: this name is reserved for a system user; choose another name
+                          - rule: "!self.contains('.')"
+                            message: a name in spec.users cannot contain a dot; add this user with `cluster-os user add`
                         description: Login name.
                       uid:
                         type: integer
@@ -353,8 +355,8 @@ spec:
                         minLength: 1
                         maxLength: 31
                         x-kubernetes-validations:
-                          - rule: self.matches(r"^[a-z][a-z0-9_-]{0,30}$")
-                            message: a user name must start with a lowercase letter and have up to 31 lowercase letters, digits, _ and -
+                          - rule: self.matches(r"^[a-z]([a-z0-9._-]{0,29}[a-z0-9_-])?$")
+                            message: a user name must start with a lowercase letter, have up to 31 lowercase letters, digits, dots, _ and -, and not end with a dot
                           - rule: "!(self in [\"root\",\"daemon\",\"bin\",\"sys\",\"sync\",\"games\",\"man\",\"lp\",\"mail\",\"news\",\"uucp\",\"proxy\",\"www-data\",\"backup\",\"list\",\"irc\",\"nobody\",\"adm\",\"audio\",\"cdrom\",\"dialout\",\"dip\",\"disk\",\"fax\",\"floppy\",\"kmem\",\"nogroup\",\"operator\",\"plugdev\",\"sasl\",\"shadow\",\"src\",\"staff\",\"sudo\",\"tape\",\"tty\",\"users\",\"utmp\",\"video\",\"voice\",\"messagebus\",\"sshd\",\"slurm\",\"munge\",\"etcd\",\"haproxy\",\"chrony\",\"rdma\",\"cluster-os\",\"cluster-os-users\"]) && !self.startsWith('systemd-')"
                             message: this name is reserved for a system user; choose another name
                         description: Login name of the user.

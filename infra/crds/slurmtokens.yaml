@@ -55,8 +55,8 @@ spec:
                   minLength: 1
                   maxLength: 31
                   x-kubernetes-validations:
-                    - rule: self.matches(r"^[a-z][a-z0-9_-]{0,30}$")
-                      message: "user must be the login name of a ClusterUser: a lowercase letter, then lowercase letters, digits, _ and -"
+                    - rule: self.matches(r"^[a-z]([a-z0-9._-]{0,29}[a-z0-9_-])?$")
+                      message: "user must be the login name of a ClusterUser: a lowercase letter, then lowercase letters, digits, _, - and inner dots"
                   description: "User whose jobs the token may submit, view and cancel: an enabled ClusterUser, or a user of the SlurmCluster."
                 lifetime:
                   default: 1h

@@ -1,15 +1,17 @@
 import {
-  AccountList,
   encodeSecretJson,
   formatUidLedger,
   UID_LEDGER_CONFIG_MAP,
   UID_LEDGER_KEY,
   parseUidLedger,
   parseSecretJson,
+  StoredAccountList,
+  storedAccountList,
   USER_ACCOUNTS_KEY,
   USER_ACCOUNTS_SECRET,
   USER_PASSWORDS_SECRET,
   userNameOf,
+  type ClusterGroupObject,
   type ClusterNodeObject,
   type ClusterUserObject,
   type SlurmClusterObject,
@@ -19,19 +21,21 @@ import { rejectNewerFormat, type Clock } from "@cluster-os/std";
 import { z } from "zod";
 import { renderAccountList } from "./account-list.ts";
 import { assignUids } from "./assign.ts";
+import { groupStatus } from "./groups.ts";
 import { lastSlurmUsers, planSlurmUsers, slurmUsersOf } from "./slurm-users.ts";
 import { userStatus } from "./status.ts";
 import { inNamespace, UserWriter, type UserWriterOptions } from "./writer.ts";
 
 export interface UserReconcilerOptions extends UserWriterOptions {
   readonly users: () => readonly ClusterUserObject[];
+  readonly groups: () => readonly ClusterGroupObject[];
   readonly nodes: () => readonly ClusterNodeObject[];
   readonly slurmCluster: () => SlurmClusterObject | undefined;
   readonly clock: Clock;
 }
 
 /**
- * Reconciles all users in one pass. The ledger is read from the API and written at its resourceVersion before anything
+ * Reconciles all users and groups in one pass. The ledger is read from the API and written at its resourceVersion before anything
  * is published, so neither a stale cache nor a second leader can assign a UID twice.
  */
 export async function reconcileUsers(options: UserReconcilerOptions, signal: AbortSignal): Promise<void> {
@@ -42,10 +46,10 @@ export async function reconcileUsers(options: UserReconcilerOptions, signal: Abo
     writer.findSecret(USER_ACCOUNTS_SECRET),
     writer.findSecret(USER_PASSWORDS_SECRET),
   ]);
-  const [users, nodes] = [options.users(), options.nodes()];
+  const [users, groups, nodes] = [options.users(), options.groups(), options.nodes()];
   const stored = parseSecretJson(z.unknown(), accountsSecret?.data?.[USER_ACCOUNTS_KEY]);
   rejectNewerFormat(`the Secret ${USER_ACCOUNTS_SECRET}`, stored);
-  const previous = AccountList.safeParse(stored).data;
+  const previous = StoredAccountList.safeParse(stored).data;
   const entries = slurmUsersOf(options.slurmCluster());
   const slurmUsers = entries ?? lastSlurmUsers(users, previous);
   const reports = new Map(
@@ -54,7 +58,7 @@ export async function reconcileUsers(options: UserReconcilerOptions, signal: Abo
     ),
   );
   const ledger = parseUidLedger(ledgerMap?.data?.[UID_LEDGER_KEY] ?? "");
-  const assignment = assignUids({ users, slurmUsers, ledger, reports });
+  const assignment = assignUids({ users, groups, slurmUsers, ledger, reports });
   await writer.write(RESOURCES.configMap, UID_LEDGER_CONFIG_MAP, ledgerMap, {
     [UID_LEDGER_KEY]: formatUidLedger(assignment.ledger),
   });
@@ -73,7 +77,7 @@ export async function reconcileUsers(options: UserReconcilerOptions, signal: Abo
     .filter((name) => !assignment.uids.has(name));
   await writer.dropPasswords(passwordsSecret, removed);
   await writer.write(RESOURCES.secret, USER_ACCOUNTS_SECRET, accountsSecret, {
-    [USER_ACCOUNTS_KEY]: encodeSecretJson(list),
+    [USER_ACCOUNTS_KEY]: encodeSecretJson(storedAccountList(list)),
   });
 
   const nowIso = new Date(clock.wallTime()).toISOString();
@@ -85,7 +89,11 @@ export async function reconcileUsers(options: UserReconcilerOptions, signal: Abo
     const refusal = refused ?? problems.get(name);
     // A ClusterUser whose entry in spec.users is gone has neither, and is deleted below.
     if (account ?? refusal)
-      await writer.writeStatus(user, userStatus({ user, account, refusal, nodes, nowIso }));
+      await writer.writeStatus(user, userStatus({ user, account, groups: list.groups, refusal, nodes, nowIso }));
+  }
+  for (const group of groups) {
+    const refusal = assignment.groupRefusals.get(group.metadata.name);
+    await writer.writeGroupStatus(group, groupStatus({ group, list, refusal, nodes, nowIso }));
   }
   if (entries) await writer.changeUsers(planSlurmUsers(entries, users));
   await writer.seed(new Set([...assignment.ledger.map(({ name }) => name), ...users.map(userNameOf)]));

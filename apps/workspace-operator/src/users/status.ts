@@ -1,5 +1,6 @@
 import {
   findCondition,
+  hasDottedName,
   homeUsageOf,
   isFromSlurmCluster,
   KUBERNETES_NODE_REASONS,
@@ -10,6 +11,7 @@ import {
   type ClusterUserObject,
   type ClusterUserStatus,
   type ListedAccount,
+  type ListedGroup,
 } from "@cluster-os/api";
 import type { Rejection } from "./assign.ts";
 
@@ -17,21 +19,28 @@ export interface StatusInput {
   readonly user: ClusterUserObject;
   /** The user's published account. */
   readonly account: ListedAccount | undefined;
+  /** All published groups. */
+  readonly groups?: readonly ListedGroup[] | undefined;
   readonly refusal: Rejection | undefined;
   readonly nodes: readonly ClusterNodeObject[];
   readonly nowIso: string;
 }
 
-export function userStatus({ user, account, refusal, nodes, nowIso }: StatusInput): ClusterUserStatus {
+export function userStatus({ user, account, groups = [], refusal, nodes, nowIso }: StatusInput): ClusterUserStatus {
   const usage = account && homeUsageOf(nodes, userNameOf(user));
   const problem = refusal ?? (account && problemOnNodes(user, account, nodes.filter(isUp), usage));
+  const own = groups.filter(({ name }) => account?.groups?.includes(name));
   const observedGeneration = user.metadata.generation ?? 0;
+  const disabledGeneration =
+    user.spec?.disabled === true ? observedGeneration : user.status?.disabledGeneration;
   const ready = problem
     ? ({ status: "False", ...problem } as const)
     : ({ status: "True", reason: "Applied", message: "" } as const);
   return {
     ...(account && { uid: account.uid }),
+    ...(own.length > 0 && { groups: own.map(({ name, gid }) => ({ name, gid })) }),
     ...(usage !== undefined && { homeUsage: storageSizeText(usage) }),
+    ...(disabledGeneration !== undefined && { disabledGeneration }),
     conditions: setCondition(
       user.status?.conditions ?? [],
       { type: "Ready", ...ready, observedGeneration },
@@ -67,6 +76,7 @@ function problemOnNodes(
     if (failure !== undefined) failures.push(`${metadata.name}: ${failure}`);
     else if (status?.accounts === undefined) silent.push(metadata.name);
     else if (!isCurrent) waiting.push(metadata.name);
+    else if (hasDottedName(account) && status.accounts.hasDottedNames !== true) silent.push(metadata.name);
   }
   if (failures.length > 0) return { reason: "AccountFailed", message: summarize(failures, "; ") };
   if (waiting.length > 0) return { reason: "Pending", message: `waiting for ${summarize(waiting, ", ")}` };
@@ -82,7 +92,7 @@ function problemOnNodes(
   return undefined;
 }
 
-function summarize(items: readonly string[], separator: string): string {
+export function summarize(items: readonly string[], separator: string): string {
   return (
     items.toSorted().slice(0, 3).join(separator) + (items.length > 3 ? ` and ${items.length - 3} more` : "")
   );

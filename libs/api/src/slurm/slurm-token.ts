@@ -1,3 +1,4 @@
+import { LOGIN_NAME } from "@cluster-os/config";
 import { z } from "zod";
 import { Condition } from "../resources/condition.ts";
 import { boundedDuration } from "../resources/duration.ts";
@@ -16,9 +17,9 @@ const Lifetime = boundedDuration(
 
 export const SlurmTokenSpecSchema = z.object({
   user: patternString(
-    /^[a-z][a-z0-9_-]{0,30}$/,
+    LOGIN_NAME,
     31,
-    "user must be the login name of a ClusterUser: a lowercase letter, then lowercase letters, digits, _ and -",
+    "user must be the login name of a ClusterUser: a lowercase letter, then lowercase letters, digits, _, - and inner dots",
   ).describe(
     "User whose jobs the token may submit, view and cancel: an enabled ClusterUser, or a user of the SlurmCluster.",
   ),

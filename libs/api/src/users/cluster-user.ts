@@ -8,10 +8,15 @@ import { apiVersionOf, type ResourceDefinition } from "../resources/resource-def
 import { withRules } from "../resources/rules.ts";
 import { StorageSize } from "../storage/size.ts";
 import { FullName, nameRules, SshKeys, Uid, UserName } from "./fields.ts";
+import { GroupReference, MAX_USER_GROUPS } from "./group-fields.ts";
 
 /** Label of a ClusterUser that Cluster-OS created. Its value is one of {@link USER_SOURCES}. */
 export const USER_SOURCE_LABEL = "cluster-os.dev/source";
-export const USER_SOURCES = { configFile: "config-file", slurmCluster: "slurmcluster" } as const;
+export const USER_SOURCES = {
+  configFile: "config-file",
+  slurmCluster: "slurmcluster",
+  import: "import",
+} as const;
 
 export const ClusterUserSpecSchema = withRules(
   z.object({
@@ -29,6 +34,10 @@ export const ClusterUserSpecSchema = withRules(
       .describe(
         "Whether the user may run sudo with their password, log in as root with their SSH keys, and administer Kubernetes with their kubeconfig.",
       ),
+    groups: z.array(GroupReference).max(MAX_USER_GROUPS).optional().meta({
+      description: "The ClusterGroups that the user is a member of. A name counts while its group exists.",
+      "x-kubernetes-list-type": "set",
+    }),
     homeQuota: StorageSize.optional().describe(
       "Size limit of the shared home. Default: `spec.defaultHomeQuota` of the SharedFilesystem.",
     ),
@@ -53,11 +62,22 @@ export type ClusterUserSpec = z.output<typeof ClusterUserSpecSchema>;
 export const ClusterUserStatusSchema = z
   .object({
     uid: Uid.optional().describe("The UID and GID in force. Absent while the user has no account."),
+    groups: listMap(
+      z.object({ name: z.string().max(30).describe("Name of the group."), gid: Uid.describe("Its GID.") }),
+      ["name"],
+      MAX_USER_GROUPS,
+      "The memberships in force.",
+    ),
     homeUsage: z
       .string()
       .max(32)
       .optional()
       .describe("Size of the shared home, for example 1.5Gi. Absent without shared storage."),
+    disabledGeneration: z
+      .int()
+      .min(0)
+      .optional()
+      .describe("The last generation in which the user was disabled. Earlier logins to JupyterHub stay invalid."),
     conditions: listMap(
       Condition,
       ["type"],
@@ -167,15 +187,19 @@ export function isFromSlurmCluster(user: ClusterUserObject): boolean {
   return user.metadata.labels?.[USER_SOURCE_LABEL] === USER_SOURCES.slurmCluster;
 }
 
-/** A new ClusterUser. A login name that is not a valid object name goes into `spec.loginName`. */
+/** A new ClusterUser. A login name that is not a valid object name, or looks like a derived one, goes into `spec.loginName`. */
 export function clusterUserObject(name: string, spec: ClusterUserSpec, source?: string): ClusterUserObject {
-  const isObjectName = !/_|-$/.test(name);
+  const isObjectName = !/_|-$|[.-]\.|\.-|\.[0-9a-f]{6}$/.test(name);
+  const stem = name
+    .replaceAll("_", "-")
+    .replaceAll(/-*\.[.-]*/g, ".")
+    .replace(/[.-]+$/, "");
   const digest = createHash("sha256").update(name).digest("hex").slice(0, 6);
   return {
     apiVersion: CLUSTER_USER_API_VERSION,
     kind: ClusterUser.kind,
     metadata: {
-      name: isObjectName ? name : `${name.replaceAll("_", "-").replace(/-+$/, "")}.${digest}`,
+      name: isObjectName ? name : `${stem}.${digest}`,
       ...(source !== undefined && { labels: { [USER_SOURCE_LABEL]: source } }),
     },
     spec: isObjectName ? spec : { loginName: name, ...spec },

@@ -1,11 +1,15 @@
 export { normalizeSshKeys, PasswordHash, userPasswordProblem } from "@cluster-os/config";
+export { MAX_PUBLIC_KEY_BYTES, readPublicKeys } from "@cluster-os/config";
 export * from "./api-access.ts";
+export * from "./cluster-group.ts";
 export * from "./cluster-user.ts";
 export * from "./feature.ts";
 export { AccountName, FIRST_UID, LAST_UID, UserName } from "./fields.ts";
+export { GroupName, MAX_GROUPS, MAX_USER_GROUPS } from "./group-fields.ts";
 export * from "./kubeconfig.ts";
 export * from "./ledger.ts";
 export { USER_LIMITS_ANNOTATION, USER_LIMITS_NAME, userMemoryDefaults } from "./limits.ts";
 export * from "./node-status.ts";
 export { NO_GROUPS_GID, userPodDefaults } from "./pod-defaults.ts";
 export * from "./secrets.ts";
+export * from "./stored-accounts.ts";

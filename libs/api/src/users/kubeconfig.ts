@@ -1,4 +1,5 @@
 /** A user's identity in Kubernetes is a ServiceAccount, because deleting it revokes its tokens. */
+import { createHash } from "node:crypto";
 import type { PlainObject } from "../objects/kubernetes-object.ts";
 import { MANAGED_BY } from "../objects/names.ts";
 import { clusterUserObject, userNameOf, type ClusterUserObject } from "./cluster-user.ts";
@@ -16,8 +17,13 @@ export function userServiceAccountName(loginName: string): string {
   return clusterUserObject(loginName, {}).metadata.name;
 }
 
+/** A namespace cannot have a dot, and user-ada-lovelace belongs to ada-lovelace, so ada.lovelace gets user--ada-lovelace. */
 export function userNamespace(loginName: string): string {
-  return `${USER_NAMESPACE_PREFIX}${userServiceAccountName(loginName).replace(".", "-")}`;
+  if (!loginName.includes("."))
+    return `${USER_NAMESPACE_PREFIX}${userServiceAccountName(loginName).replace(".", "-")}`;
+  const name = `${USER_NAMESPACE_PREFIX}-${loginName.replaceAll(/[._]/g, "-")}`;
+  const isAmbiguous = /[_-]|\.\./.test(loginName);
+  return isAmbiguous ? `${name}--${createHash("sha256").update(loginName).digest("hex").slice(0, 10)}` : name;
 }
 
 /** It names the ClusterUser's UID, so a later user of the same name does not inherit it. */

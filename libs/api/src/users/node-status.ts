@@ -10,6 +10,10 @@ export const AccountsNodeStatus = z
       .min(0)
       .optional()
       .describe("Revision of the Secret user-accounts that the node last applied."),
+    hasDottedNames: z
+      .boolean()
+      .optional()
+      .describe("Whether the node read names with a dot from that revision. Older nodes skip them."),
     problems: z
       .array(
         z.object({
@@ -20,12 +24,27 @@ export const AccountsNodeStatus = z
       .max(MAX_REPORTED_ACCOUNTS)
       .optional()
       .describe("Users whose account on this node is not in the desired state."),
+    groups: z
+      .object({
+        problems: z
+          .array(
+            z.object({
+              group: z.string().max(30).describe("Name of the group."),
+              message: z.string().max(512).describe("What failed and how to fix it."),
+            }),
+          )
+          .max(MAX_REPORTED_ACCOUNTS)
+          .optional()
+          .describe("Groups that are not in the desired state on this node."),
+      })
+      .optional()
+      .describe("Present if the node applied ClusterGroups. Older nodes skip them."),
     retained: z
       .array(z.object({ name: z.string().max(31).describe("Login name."), uid: z.int().describe("UID.") }))
       .max(MAX_REPORTED_ACCOUNTS)
       .optional()
       .describe(
-        "Managed accounts that belong to no current user. Their UIDs are not assigned to anyone else.",
+        "Managed accounts that belong to no current user, and deleted groups as `@NAME`. Their IDs are not assigned to anyone else.",
       ),
     localIds: z
       .array(z.int())

@@ -19,9 +19,9 @@ export const RESERVED_NAMES: readonly string[] = [...SYSTEM_NAMES, ...PACKAGE_NA
 export const RESERVED_PREFIXES: readonly string[] = ["systemd-", "cluster-os-"];
 export const RESERVED_NAME_RULE = "this name is reserved for a system user; choose another name";
 
-export const LOGIN_NAME = /^[a-z][a-z0-9_-]{0,30}$/;
+export const LOGIN_NAME = /^[a-z]([a-z0-9._-]{0,29}[a-z0-9_-])?$/;
 export const LOGIN_NAME_RULE =
-  "a user name must start with a lowercase letter and have up to 31 lowercase letters, digits, _ and -";
+  "a user name must start with a lowercase letter, have up to 31 lowercase letters, digits, dots, _ and -, and not end with a dot";
 
 export const FULL_NAME = /^[^:,\p{Cc}]*$/u;
 export const MAX_FULL_NAME_LENGTH = 128;

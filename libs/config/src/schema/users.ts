@@ -22,7 +22,8 @@ const FullName = z.string().min(1).max(MAX_FULL_NAME_LENGTH).regex(FULL_NAME);
 export const ConfigUser = z.strictObject({
   name: checkedString(nameProblem).meta({
     description: "The login name. Required.",
-    write: "a lowercase letter followed by up to 30 lowercase letters, digits, _ and -, for example ada",
+    write:
+      "a lowercase letter followed by up to 30 lowercase letters, digits, _, - and inner dots, for example ada.lovelace",
   }),
   fullName: field(
     z.string().refine((text) => FullName.safeParse(text).success),

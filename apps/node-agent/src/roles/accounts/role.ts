@@ -1,11 +1,14 @@
 import {
-  AccountList,
+  hasDottedName,
   MAX_REPORTED_ACCOUNTS,
   parseSecretJson,
   SlurmUsers,
+  StoredAccountList,
   USER_ACCOUNTS_KEY,
   USER_ACCOUNTS_SECRET,
+  type AccountList,
   type AccountsNodeStatus,
+  type ListedGroup,
   type SlurmClusterObject,
 } from "@cluster-os/api";
 import type { Secret } from "@cluster-os/kube";
@@ -16,6 +19,7 @@ import { throttled } from "../../throttled.ts";
 import { parsedOnce } from "../parsed.ts";
 import type { NodeRole, RoleCondition, RoleStatus, Watched } from "../role.ts";
 import { desiredAccounts, type DesiredAccount } from "./desired.ts";
+import { planGroups, type GroupAction, type GroupProblem } from "./groups.ts";
 import {
   planAccounts,
   rootKeysOf,
@@ -32,6 +36,7 @@ export interface AccountsHost {
   readonly changed: Trigger;
   observe(): Promise<ObservedAccounts>;
   act(action: AccountAction): Promise<void>;
+  changeGroup(action: GroupAction): Promise<unknown>;
   writeRootKeys(keys: readonly string[]): Promise<void>;
   /** Creates the missing local homes. Resolves to false if that has to be repeated later. */
   createHomes(signal: AbortSignal): Promise<boolean>;
@@ -56,7 +61,9 @@ const HOMES_INTERVAL_MS = 300_000;
 /** A user's first file must be noticed soon, because it protects the cluster from the automatic merge. */
 const EMPTY_HOMES_INTERVAL_MS = 20_000;
 
-const readList = parsedOnce(({ data }: Secret) => parseSecretJson(AccountList, data?.[USER_ACCOUNTS_KEY]));
+const readList = parsedOnce(({ data }: Secret) =>
+  parseSecretJson(StoredAccountList, data?.[USER_ACCOUNTS_KEY]),
+);
 const readSlurmUsers = parsedOnce(
   ({ spec }: SlurmClusterObject) =>
     SlurmUsers.safeParse((spec as { readonly users?: unknown } | undefined)?.users).data,
@@ -147,15 +154,22 @@ export class AccountsRole implements NodeRole {
       step.catch((error: unknown) => void failures.push(`cannot ${what}: ${describeError(error)}`));
     if (list) await attempt("save the list of accounts", host.saveList(list));
     await attempt("write the administrators' keys", host.writeRootKeys(rootKeysOf(users)));
-    const observed = await host.observe();
+    const groups = (list ?? savedList)?.groups ?? [];
+    // Before the accounts, so that none is unlocked with its former groups. After them, new accounts join theirs.
+    const before = await this.#applyGroups(groups, users, signal);
+    const { observed } = before;
     const plan = planAccounts(observed, users);
     const problems = [...plan.problems, ...(await this.#apply(plan.actions, signal))];
+    const after = plan.actions.length > 0 ? await this.#applyGroups(groups, users, signal) : before;
+    const groupProblems = after.problems.slice(0, MAX_REPORTED_ACCOUNTS);
     await attempt("create home directories", this.#createHomes(users, problems, signal));
     signal.throwIfAborted();
     return {
       ...(list && { observedRevision: list.revision }),
+      ...(list?.accounts.some(hasDottedName) && { hasDottedNames: true }),
       ...(problems.length > 0 && { problems: problems.slice(0, MAX_REPORTED_ACCOUNTS) }),
-      ...reportIds(observed, users),
+      ...(groups.length + groupProblems.length > 0 && { groups: { problems: groupProblems } }),
+      ...reportIds(observed, users, groups),
       ...((await host.hasLocalFiles()) && { hasLocalFiles: true }),
       ...(failures.length > 0 && { message: failures.join("; ").slice(0, 1024) }),
     };
@@ -180,6 +194,27 @@ export class AccountsRole implements NodeRole {
     return problems;
   }
 
+  /** Returns the state after the changes. A failed action skips the remaining actions for the same group only. */
+  async #applyGroups(groups: readonly ListedGroup[], users: readonly DesiredAccount[], signal: AbortSignal): Promise<{ readonly observed: ObservedAccounts; readonly problems: readonly GroupProblem[] }> {
+    const { host, logger } = this.#options;
+    const observed = await host.observe();
+    const { actions, problems } = planGroups(observed, groups, users);
+    const failures: GroupProblem[] = [];
+    for (const action of actions) {
+      const { kind, name } = action;
+      signal.throwIfAborted();
+      if (failures.some(({ group }) => group === name)) continue;
+      try {
+        await host.changeGroup(action);
+        logger.info("changed a group", { action: kind, group: name });
+      } catch (error) {
+        const message = `group ${name}: ${kind} failed: ${describeError(error)}`;
+        failures.push({ group: name, message: message.slice(0, 512) });
+      }
+    }
+    return { observed: actions.length > 0 ? await host.observe() : observed, problems: [...problems, ...failures] };
+  }
+
   async #createHomes(
     users: readonly DesiredAccount[],
     problems: readonly AccountProblem[],
@@ -196,6 +231,7 @@ export class AccountsRole implements NodeRole {
   }
 }
 
-function messagesOf({ problems = [], message }: AccountsNodeStatus = {}): readonly string[] {
-  return [...problems.map((problem) => problem.message), ...(message === undefined ? [] : [message])];
+function messagesOf({ problems = [], groups, message }: AccountsNodeStatus = {}): readonly string[] {
+  const all = [...problems, ...(groups?.problems ?? [])];
+  return [...all.map((problem) => problem.message), ...(message === undefined ? [] : [message])];
 }

@@ -1,10 +1,18 @@
 import { SYSTEM_NAMES } from "@cluster-os/config";
 import { z } from "zod";
-import { FullName, loginName, SshKeys, Uid } from "../../users/fields.ts";
+import { FullName, nameRules, SshKeys, Uid } from "../../users/fields.ts";
 import { withRules } from "../../resources/rules.ts";
 
 /** Accepts the names in `PACKAGE_NAMES`, because stored specs may have them. */
-const UserName = loginName(SYSTEM_NAMES, ["systemd-"]);
+const UserName = withRules(z.string().min(1).max(31), [
+  ...nameRules(SYSTEM_NAMES, ["systemd-"]),
+  // Older nodes would reject the whole spec.
+  {
+    cel: "!self.contains('.')",
+    holds: (name) => !name.includes("."),
+    message: "a name in spec.users cannot contain a dot; add this user with `cluster-os user add`",
+  },
+]);
 
 const User = z.object({
   name: UserName.describe("Login name."),

@@ -1,12 +1,19 @@
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { AccountList, HOME_SWITCH_FILE, parseSecretJson, SHARED_HOME_FILE } from "@cluster-os/api";
+import {
+  HOME_SWITCH_FILE,
+  parseSecretJson,
+  SHARED_HOME_FILE,
+  StoredAccountList,
+  storedAccountList,
+} from "@cluster-os/api";
 import { directoryChanged, fileChanged, systemUnits } from "@cluster-os/host";
 import { anyOf } from "@cluster-os/reconcile";
 import type { Timeouts } from "@cluster-os/std";
 import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import type { AccountsHost } from "../role.ts";
 import { changeAccount, readAccounts } from "./accounts.ts";
+import { changeGroup } from "./groups.ts";
 import { sshKeysChanged, writeRootKeys } from "./ssh-keys.ts";
 
 const SAVED_LIST_FILE = "/var/lib/cluster-os-accounts/accounts.json";
@@ -26,6 +33,7 @@ export function systemHost(timeouts: Timeouts): AccountsHost {
     ),
     observe: readAccounts,
     act: (action) => changeAccount(action, timeoutMs),
+    changeGroup: (action) => changeGroup(action, timeoutMs),
     writeRootKeys,
     async createHomes(signal) {
       if (await exists(SHARED_HOME_FILE)) return true;
@@ -36,14 +44,14 @@ export function systemHost(timeouts: Timeouts): AccountsHost {
     hasLocalFiles: () => exists(LOCAL_FILES_RECORD),
     async loadList() {
       const content = await readFileIfExists(SAVED_LIST_FILE);
-      const list = parseSecretJson(AccountList, content?.toString("base64"));
+      const list = parseSecretJson(StoredAccountList, content?.toString("base64"));
       if (content && !list)
         throw new Error(`${SAVED_LIST_FILE} is damaged; it is replaced as soon as workspace-operator runs`);
       return list;
     },
     async saveList(list) {
       await mkdir(dirname(SAVED_LIST_FILE), { recursive: true, mode: 0o700 });
-      await writeFileIfChanged(SAVED_LIST_FILE, JSON.stringify(list), { mode: 0o600 });
+      await writeFileIfChanged(SAVED_LIST_FILE, JSON.stringify(storedAccountList(list)), { mode: 0o600 });
     },
   };
 }

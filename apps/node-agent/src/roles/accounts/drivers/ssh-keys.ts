@@ -29,5 +29,6 @@ export function writeRootKeys(keys: readonly string[]): Promise<void> {
 }
 
 async function writeKeys(path: string, keys: readonly string[]): Promise<void> {
-  await writeFileIfChanged(path, keys.map((key) => `${key}\n`).join(""), { mode: 0o644 });
+  // The default temporary file of ada would be the key file of ada.new. No login name has a "+".
+  await writeFileIfChanged(path, keys.map((key) => `${key}\n`).join(""), { mode: 0o644, writer: "+" });
 }
