@@ -11,6 +11,7 @@ import { doctor } from "./commands/doctor.ts";
 import { drain, uncordon } from "./commands/drain.ts";
 import { env } from "./commands/env.ts";
 import { firewall } from "./commands/firewall.ts";
+import { group } from "./commands/group.ts";
 import { image } from "./commands/image.ts";
 import { joinKey } from "./commands/join-key.ts";
 import { join } from "./commands/join.ts";
@@ -39,7 +40,7 @@ const CLUSTER_GROUPS: readonly CommandGroup[] = [
     commands: [status, members, doctor, supportBundle, firewall, kubectl, kubeconfig, image],
   },
   { title: "Add and remove nodes", commands: [joinKey, config, pending, approve, leave, join, revoke] },
-  { title: "Manage users and software", commands: [user, env] },
+  { title: "Manage users and software", commands: [user, group, env] },
   {
     title: "Maintain the cluster",
     commands: [drain, uncordon, storage, upgrade, plan, pause, resume, alerts],

@@ -127,6 +127,7 @@ describe("restoring a cluster, with real API servers and restic", function () {
     await site.shell(`touch -d 2020-01-01 ${"b".repeat(64)}; cd old
       mkdir -p home/{ada,boss} volumes/pvc-1 system/{jupyterhub,environments/e}
       echo old | tee home/{ada,boss}/text volumes/pvc-1/text system/{jupyterhub,environments/e}/text; ln home/boss/{text,hard}
+      install -d -g 20000 -m 2770 shared/lab; setfacl -dm g:20000:rwx shared/lab
       chown -R 10000:10000 home/ada; chown -R 10001:10001 home/boss; setfacl -m u:10001:r home/ada/text`);
     const options = { blobStores: [site.directory], nextJobId: async () => 42 };
     ({ warnings } = await exportState(client, site.session().layout.state, options));
@@ -145,7 +146,7 @@ describe("restoring a cluster, with real API servers and restic", function () {
         spec: { admin: true },
         status: { uid: 10000 },
       },
-      inOwnNamespace("ConfigMap", "user-ids", { data: { uids: "boss:10000\n" } }),
+      inOwnNamespace("ConfigMap", "user-ids", { data: { uids: "boss:10000\n@other:20000\n" } }),
       inOwnNamespace("Secret", "user-passwords", { stringData: { boss: "new" } }),
       inOwnNamespace("Secret", "jupyter-ca", { immutable: true, stringData: { key: "new" } }),
       inOwnNamespace("Service", "same-port", {
@@ -154,7 +155,7 @@ describe("restoring a cluster, with real API servers and restic", function () {
     ]);
     await site.shell("install -d -o 10000 new/home/boss; echo new | tee new/home/boss/{text,other}");
     // kubectl waits while the API fills its cache for a kind, as the command's own client does.
-    await kubectl(api, "get clusternodes,clusterusers");
+    await kubectl(api, "get clusternodes,clusterusers,clustergroups");
     session = site.session({ call: (_what, call) => call(client) });
   }
 
@@ -175,7 +176,7 @@ describe("restoring a cluster, with real API servers and restic", function () {
   it("exports only what users made, and names an image that the node lacks", async () => {
     const text = await site.shell("cat state/state.json");
     const titles = parseState(text).items.map(titleOf);
-    expect(titles, titles.join("\n")).to.have.length(17);
+    expect(titles, titles.join("\n")).to.have.length(18);
     expect(text).to.not.include("dropped");
     expect(warnings.join()).to.include("lacks the image example.org/c:1");
   });
@@ -184,6 +185,7 @@ describe("restoring a cluster, with real API servers and restic", function () {
     const approve = (plan: readonly string[]): Promise<void> => Promise.reject(new Error(plan.join("\n")));
     expect(await failureOf(restoreCluster({ ...session, approve }, choice)))
       .to.include("ada has UID 10003 here instead of 10000")
+      .and.include("the group lab is 10004 here instead of 20000")
       .and.include("Secret cluster-os/jupyter-ca")
       .and.include("sacct --clusters=old");
     expect(await get("-n cluster-os configmap user-ids", "{.data.uids}")).to.not.include("ada");
@@ -216,6 +218,18 @@ describe("restoring a cluster, with real API servers and restic", function () {
     expect(await get("clusteruser ada", "{.spec.uid}")).to.equal("10003");
     expect(await get("namespace user-ada", "{.metadata.annotations}")).to.include("10003");
     expect(await get("-n cluster-os configmap user-ids", "{.data.uids}")).to.include("gone:10002");
+  });
+
+  it("restores groups, and changes only a GID that this cluster has used", async () => {
+    expect(await get("-n cluster-os configmap user-ids", "{.data.uids}")).to.include(
+      "@lab:10004\n@old:20001",
+    );
+    expect(await site.shell("cd new/shared; stat -c %a:%u:%g lab; getfacl -n lab | grep group:1")).to.equal(
+      "2770:0:10004\ndefault:group:10004:rwx",
+    );
+    expect(await get("clustergroup/lab clusteruser/ada", "{..spec.quota},{..spec.groups[0]}")).to.equal(
+      "2Gi,lab",
+    );
   });
 
   it("restores passwords and the CA, and keeps the administrator's access", async () => {

@@ -13,9 +13,10 @@
     apiVersion: cluster-os.dev/v1alpha1,
     kind: ClusterUser,
     metadata: { name: ada },
-    spec: { homeQuota: 1Gi },
+    spec: { homeQuota: 1Gi, groups: [lab] },
     status: { uid: 10000 },
   }
+- { apiVersion: cluster-os.dev/v1alpha1, kind: ClusterGroup, metadata: { name: lab }, spec: { quota: 2Gi } }
 - {
     apiVersion: cluster-os.dev/v1alpha1,
     kind: ClusterUser,
@@ -27,7 +28,7 @@
     apiVersion: v1,
     kind: ConfigMap,
     metadata: { name: user-ids, namespace: cluster-os },
-    data: { uids: "ada:10000\nboss:10001\ngone:10002\n" },
+    data: { uids: "@lab:20000\n@old:20001\nada:10000\nboss:10001\ngone:10002\n" },
   }
 - {
     apiVersion: v1,

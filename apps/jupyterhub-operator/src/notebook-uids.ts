@@ -16,15 +16,21 @@ const REAPPLY_MS = 300_000;
 const uidOf = (user: ClusterUserObject): number | undefined =>
   isEnabledUser(user) ? user.status?.uid : undefined;
 
+const gidsOf = ({ status }: ClusterUserObject): string =>
+  (status?.groups ?? []).map(({ gid }) => gid).join(" ");
+
 /** The parameter of the admission policy cluster-os-notebook-users. */
 export function uidConfigMap(users: readonly ClusterUserObject[]): ConfigMap {
   const uids = users.flatMap((user) => uidOf(user) ?? []).sort((left, right) => left - right);
+  const groups = users
+    .filter((user) => isEnabledUser(user) && gidsOf(user) !== "")
+    .map((user) => [`groups.${String(uidOf(user))}`, gidsOf(user)] as const);
   const labels = { ...MANAGED_BY, [JUPYTERHUB_USERS_LABEL]: "true" };
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: { name: JUPYTERHUB_USERS_CONFIG_MAP, namespace: NAMESPACE, labels },
-    data: { uids: uids.join(" ") },
+    data: { uids: uids.join(" "), ...Object.fromEntries(groups) },
   };
 }
 
@@ -37,6 +43,9 @@ export function addUidController({ addController, client, clusterUsers }: Jupyte
   controller.enqueue(JUPYTERHUB_USERS_CONFIG_MAP);
   feed(clusterUsers, controller, {
     map: () => [JUPYTERHUB_USERS_CONFIG_MAP],
-    when: (change) => change.kind !== "updated" || uidOf(change.object) !== uidOf(change.previous),
+    when: (change) =>
+      change.kind !== "updated" ||
+      uidOf(change.object) !== uidOf(change.previous) ||
+      gidsOf(change.object) !== gidsOf(change.previous),
   });
 }

@@ -240,6 +240,38 @@ describe("the release, with helm and a real API server", function () {
       );
     });
 
+    it("may have exactly the groups of their own user", async () => {
+      const report = async (name: string, uid: number, gids: readonly number[]) => {
+        const patch = JSON.stringify({
+          status: { uid, groups: gids.map((gid) => ({ name: `g${gid}`, gid })) },
+        });
+        requireKubectlSuccess(
+          await api.kubectl([
+            "patch",
+            "clusteruser",
+            name,
+            "--subresource=status",
+            "--type=merge",
+            "-p",
+            patch,
+          ]),
+        );
+      };
+      const own = { runAsUser: 10_000, runAsGroup: 10_000, seccompProfile: { type: "RuntimeDefault" } };
+      const withGroups = (...supplementalGroups: number[]) =>
+        create(notebookPod(10_000, { securityContext: { ...own, supplementalGroups } }));
+      requireKubectlSuccess(
+        await api.kubectl(["create", "-f", "-"], { input: clusterUserObject("emmy", {}) }),
+      );
+      await report("emmy", 10_005, [20_002]);
+      await report("ada", 10_000, [20_000, 20_001]);
+      await until("the groups", async () => (requireKubectlSuccess(await withGroups(20_000, 20_001)), true));
+      for (const gid of [0, 2000, 20_002])
+        expect((await withGroups(20_000, gid)).stderr).to.contain("only the groups");
+      await report("ada", 10_000, []);
+      await until("the removal", async () => (await withGroups(20_000)).stderr.includes("only the groups"));
+    });
+
     const volume = (source: object) => notebookPod(10_000, { volumes: [{ name: "x", ...source }] });
     for (const [what, pod, message] of [
       ["have an unknown UID", notebookPod(10_001), "UID of an enabled ClusterUser"],

@@ -135,6 +135,7 @@ describe("an agent with every role", function () {
         changed: NEVER,
         observe: async () => ({ accounts: [], groups: [] }),
         act: () => startProcess(undefined),
+        changeGroup: () => startProcess(undefined),
         createHomes: () => startProcess(true),
         writeRootKeys: async () => {},
         hasLocalFiles: async () => false,

@@ -43,6 +43,7 @@ export interface DirectoryEntry {
   readonly name: string;
   readonly isDirectory: boolean;
   readonly uid: number;
+  readonly gid: number;
   /** The values of the requested attributes, 0 where one is missing. Empty unless this is a directory. */
   readonly attributes: readonly number[];
 }
@@ -56,8 +57,12 @@ export interface Probe {
    * Resolves to undefined at the end of the file, after about a day.
    */
   holdOpen(path: string): Promise<number | undefined>;
-  /** @param attributes the names of numeric extended attributes */
-  list(path: string, attributes: readonly string[]): Promise<readonly DirectoryEntry[]>;
+  /** Lists all entries, or those among `names`. `attributes` are the names of numeric extended attributes. */
+  list(
+    path: string,
+    attributes: readonly string[],
+    names?: readonly string[],
+  ): Promise<readonly DirectoryEntry[]>;
   /** Whether the trees hold anything but directories and files whose modification time is `ignoredMtime`, in Unix seconds. */
   hasFiles(roots: readonly string[], ignoredMtime: number): Promise<boolean>;
   /** Fires when a mount at or below one of the paths changes. */

@@ -1,4 +1,5 @@
 import type {
+  ClusterGroupObject,
   ClusterNodeObject,
   ClusterUserObject,
   SharedFilesystemObject,
@@ -13,6 +14,7 @@ export interface WorkspaceContext extends ControllerContext {
   /** Whole ClusterNodes, except for `status.mesh`. */
   readonly clusterNodes: Informer<ClusterNodeObject>;
   readonly clusterUsers: Informer<ClusterUserObject>;
+  readonly clusterGroups: Informer<ClusterGroupObject>;
   readonly sharedFilesystems: Informer<SharedFilesystemObject>;
   readonly slurmClusters: Informer<SlurmClusterObject>;
   readonly userNamespaces: Informer<AnyObject>;

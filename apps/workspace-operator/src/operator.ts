@@ -1,4 +1,5 @@
 import {
+  ClusterGroup,
   ClusterNode,
   ClusterUser,
   SharedFilesystem,
@@ -6,6 +7,7 @@ import {
   SlurmCluster,
   USER_ACCESS_LABEL,
   WORKSPACE_OPERATOR_NAME,
+  type ClusterGroupObject,
   type ClusterNodeObject,
   type ClusterUserObject,
   type SharedFilesystemObject,
@@ -46,6 +48,7 @@ export function createContext(options: OperatorContext): WorkspaceContext {
     ...context,
     clusterNodes: watch(resourceOfDefinition<ClusterNodeObject>(ClusterNode), { keep: withoutMesh }),
     clusterUsers: watch(resourceOfDefinition<ClusterUserObject>(ClusterUser)),
+    clusterGroups: watch(resourceOfDefinition<ClusterGroupObject>(ClusterGroup)),
     sharedFilesystems: watch(resourceOfDefinition<SharedFilesystemObject>(SharedFilesystem)),
     slurmClusters: watch(resourceOfDefinition<SlurmClusterObject>(SlurmCluster), {
       selection: { fieldSelector: `metadata.name=${SLURM_CLUSTER_NAME}` },

@@ -8,6 +8,8 @@ export interface Parameter {
 
 /** Parameters that a spec may replace. */
 const DEFAULTS: Readonly<Record<string, string>> = {
+  // SLURM caches a user's groups this long, by default for ten minutes. Jobs would start with outdated memberships.
+  GroupUpdateTime: "2",
   JobAcctGatherFrequency: "task=10",
   JobAcctGatherType: "jobacct_gather/linux",
   MpiDefault: "pmix",

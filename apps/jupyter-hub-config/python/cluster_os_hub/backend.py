@@ -1,6 +1,6 @@
 """The interface between ClusterSpawner and the spawners for pods and jobs."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from jupyterhub.spawner import SpawnException
@@ -23,6 +23,8 @@ class Launch:
     home: str
     #: Holds the server's API token.
     environment: dict[str, str]
+    #: GIDs by group name. A job gets its groups from SLURM instead.
+    groups: dict[str, int] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)

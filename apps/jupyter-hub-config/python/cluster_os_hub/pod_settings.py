@@ -13,14 +13,15 @@ SHARED_CPU = 0.05
 
 
 def account_annotations(name: str, launch: Launch) -> dict[str, str]:
-    """The pod's /etc/passwd and /etc/group, which give the UID a name in any image."""
+    """The pod's /etc/passwd and /etc/group, which give its IDs names in any image."""
     uid = launch.uid
+    groups = "".join(f"{group}:x:{gid}:{name}\n" for group, gid in launch.groups.items())
     return {
         "cluster-os.dev/passwd": (
             "root:x:0:0::/root:/bin/sh\nnobody:x:65534:65534::/nonexistent:/usr/sbin/nologin\n"
             f"{name}:x:{uid}:{uid}::{launch.home}:/bin/bash\n"
         ),
-        "cluster-os.dev/group": f"root:x:0:\nnogroup:x:65534:\n{name}:x:{uid}:\n",
+        "cluster-os.dev/group": f"root:x:0:\nnogroup:x:65534:\n{name}:x:{uid}:\n{groups}",
     }
 
 
@@ -36,6 +37,7 @@ def pod_settings(cluster: Cluster, launch: Launch) -> dict[str, Any]:
     profile, tree = launch.profile, str(cluster.runtime.tree)
     environments = str(cluster.runtime.environments)
     identity = {"runAsUser": launch.uid, "runAsGroup": launch.uid, "runAsNonRoot": True}
+    groups = {"supplementalGroups": sorted(launch.groups.values())} if launch.groups else {}
     files = ("passwd", "group")
     items = [
         {"path": file, "fieldRef": {"fieldPath": f"metadata.annotations['cluster-os.dev/{file}']"}}
@@ -83,7 +85,7 @@ def pod_settings(cluster: Cluster, launch: Launch) -> dict[str, Any]:
         "node_selector": cluster.config.node_selector,
         "automount_service_account_token": False,
         "allow_privilege_escalation": False,
-        "pod_security_context": identity | {"seccompProfile": {"type": "RuntimeDefault"}},
+        "pod_security_context": identity | groups | {"seccompProfile": {"type": "RuntimeDefault"}},
         "container_security_context": identity | {"capabilities": {"drop": ["ALL"]}},
         "cpu_limit": float(profile.cpus),
         "cpu_guarantee": cpu_request,

@@ -5,6 +5,8 @@ export interface UserView {
   readonly name: string;
   readonly uid: number | undefined;
   readonly fullName?: string;
+  /** GIDs by group name. */
+  readonly groups?: Readonly<Record<string, number>>;
   readonly admin: boolean;
   /** Whether the account and its home exist on every node that is up. */
   readonly ready: boolean;
@@ -15,11 +17,13 @@ export interface UserView {
 export function viewOf(user: ClusterUserObject): UserView {
   const { fullName, admin = false } = user.spec ?? {};
   const condition = findCondition(user.status?.conditions, "Ready");
+  const groups = user.status?.groups?.map(({ name, gid }) => [name, gid] as const);
   const ready = condition?.status === "True";
   return {
     name: userNameOf(user),
     uid: user.status?.uid,
     ...(fullName !== undefined && { fullName }),
+    ...(groups && { groups: Object.fromEntries(groups) }),
     admin,
     ready,
     ...(!ready && { message: condition?.message ?? "the account is being created" }),

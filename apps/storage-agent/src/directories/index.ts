@@ -1,4 +1,4 @@
-/** Reconciles homes and volumes in the shared file system. Only the node that leads Ceph does this. */
+/** Reconciles homes, project folders and volumes in the shared file system. Only the node that leads Ceph does this. */
 import { DIRECTORIES_FILE, DirectoriesSpec, type DirectoriesStatus } from "@cluster-os/api";
 import { fileChanged } from "@cluster-os/host";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
@@ -34,7 +34,8 @@ export function openDirectories(
     if (layout === undefined || layout.mountId !== mountId) await createLayout(tree);
     layout = { mountId };
     const spec = parseSpec(text);
-    let entries = await readEntries(tree);
+    const groups = spec?.groups?.map(({ name }) => name) ?? [];
+    let entries = await readEntries(tree, groups);
     const actions = planDirectories(spec ?? NO_DIRECTORIES, entries);
     const errors = new Map<string, string>();
     for (const action of actions) {
@@ -48,7 +49,7 @@ export function openDirectories(
         logger.warn("cannot change a directory", { ...action, error: describeError(error) });
       }
     }
-    if (actions.length > 0) entries = await readEntries(tree);
+    if (actions.length > 0) entries = await readEntries(tree, groups);
     status = {
       hasUserFiles: await hasUserFiles(tree),
       observedAt: new Date(clock.wallTime()).toISOString(),

@@ -9,16 +9,18 @@ import {
 export interface Entry {
   readonly isDirectory: boolean;
   readonly uid: number;
+  readonly gid: number;
   readonly usedBytes: number;
   /** 0 if there is no quota. */
   readonly quotaBytes: number;
 }
 
-/** The entries of home/ and volumes/, by their path below the root: "home/ann". */
+/** The entries of home/ and volumes/ and the project folders, by their path below the root: "home/ann". */
 export type Entries = ReadonlyMap<string, Entry>;
 
 export type DirectoryAction = { readonly path: string } & (
   | { readonly kind: "create-home"; readonly uid: number }
+  | { readonly kind: "create-group-folder"; readonly gid: number }
   | { readonly kind: "create-volume" }
   | { readonly kind: "set-quota"; readonly bytes: number }
   | { readonly kind: "remove-volume" }
@@ -48,6 +50,11 @@ export function planDirectories(spec: DirectoriesSpec, entries: Entries): readon
     ...spec.homes.flatMap(({ name, uid, quotaBytes }) =>
       ensure({ kind: "create-home", path: `home/${name}`, uid }, quotaBytes),
     ),
+    ...(spec.groups ?? [])
+      .filter(({ name, gid }) => !isForeign(entries.get(`shared/${name}`), gid))
+      .flatMap(({ name, gid, quotaBytes }) =>
+        ensure({ kind: "create-group-folder", path: `shared/${name}`, gid }, quotaBytes),
+      ),
     ...spec.volumes.flatMap(({ name, quotaBytes }) =>
       ensure({ kind: "create-volume", path: `volumes/${name}` }, quotaBytes),
     ),
@@ -62,7 +69,7 @@ export function describeDirectories(
   spec: DirectoriesSpec,
   entries: Entries,
   errors: ReadonlyMap<string, string>,
-): Pick<DirectoriesStatus, "homes" | "volumes" | "removedVolumes"> {
+): Pick<DirectoriesStatus, "homes" | "groups" | "volumes" | "removedVolumes"> {
   const describe = (parent: string, name: string, uid?: number): DirectoryStatus => {
     const entry = entries.get(`${parent}/${name}`);
     const message = errors.get(`${parent}/${name}`) ?? (entry && problemOf(entry, uid));
@@ -73,13 +80,29 @@ export function describeDirectories(
       ...(message !== undefined && { message: message.slice(0, 256) }),
     };
   };
+  const groups = spec.groups
+    ?.slice(0, MAX_DIRECTORIES)
+    .map(({ name, gid }) =>
+      isForeign(entries.get(`shared/${name}`), gid)
+        ? {
+            name,
+            message: "the name is taken by something that was not created for this group; move it away",
+          }
+        : describe("shared", name),
+    );
   return {
+    ...(groups && { groups }),
     homes: spec.homes.slice(0, MAX_DIRECTORIES).map(({ name, uid }) => describe("home", name, uid)),
     volumes: spec.volumes.slice(0, MAX_DIRECTORIES).map(({ name }) => describe("volumes", name)),
     removedVolumes: spec.removeVolumes
       .filter((name) => !entries.has(`volumes/${name}`))
       .slice(0, MAX_DIRECTORIES),
   };
+}
+
+/** Any user can create an entry in shared/, but only root one that root owns. */
+function isForeign(entry: Entry | undefined, gid: number): boolean {
+  return entry !== undefined && !(entry.isDirectory && entry.uid === 0 && entry.gid === gid);
 }
 
 function problemOf(entry: Entry, uid: number | undefined): string | undefined {

@@ -1,10 +1,12 @@
 /**
  * Reads and changes the directories of the shared file system. Only root can write to home/ and volumes/, so their
- * entries are safe to name. Below those only the probe, find and rm work, which follow no symbolic link.
+ * entries are safe to name. Below those only the probe, find and rm work, which follow no symbolic link. In shared/,
+ * the sticky bit makes only root's entries safe.
  */
 import { join } from "node:path";
 import type { Timeouts } from "@cluster-os/std";
 import type { Probe } from "../host.ts";
+import { createGroupFolder } from "./group-folder.ts";
 import type { DirectoryAction, Entries, Entry } from "./plan.ts";
 import { bounded, run } from "./run.ts";
 
@@ -40,24 +42,23 @@ export async function createLayout({ root, timeouts, signal }: TreeOptions): Pro
   await run("chown", ["65532:65532", join(root, "system/jupyterhub")], { timeouts, signal });
 }
 
-/** Lists homes and volumes. */
-export async function readEntries({
-  root,
-  attributePrefix,
-  probe,
-  timeouts,
-  signal,
-}: TreeOptions): Promise<Entries> {
+/** Lists homes, volumes, and whatever has the name of one of the groups in shared/. */
+export async function readEntries(
+  { root, attributePrefix, probe, timeouts, signal }: TreeOptions,
+  groups: readonly string[],
+): Promise<Entries> {
   const names = ["dir.rbytes", "quota.max_bytes"].map((name) => attributePrefix + name);
   const entries = new Map<string, Entry>();
-  for (const parent of ["home", "volumes"]) {
+  for (const parent of ["home", "volumes", "shared"]) {
+    const only = parent === "shared" ? groups : undefined;
+    if (only?.length === 0) continue;
     const path = join(root, parent);
-    const found = await bounded(`listing ${path}`, () => probe.list(path, names), { timeouts, signal });
-    for (const { name, isDirectory, uid, attributes } of found) {
+    const found = await bounded(`listing ${path}`, () => probe.list(path, names, only), { timeouts, signal });
+    for (const { name, isDirectory, uid, gid, attributes } of found) {
       const [usedBytes = 0, quotaBytes = 0] = attributes.map((bytes) =>
         Math.min(bytes, Number.MAX_SAFE_INTEGER),
       );
-      entries.set(`${parent}/${name}`, { isDirectory, uid, usedBytes, quotaBytes });
+      entries.set(`${parent}/${name}`, { isDirectory, uid, gid, usedBytes, quotaBytes });
     }
   }
   return entries;
@@ -79,6 +80,8 @@ export async function applyAction(options: TreeOptions, action: DirectoryAction)
   switch (action.kind) {
     case "create-home":
       return createHome(options, path, action.uid);
+    case "create-group-folder":
+      return createGroupFolder(options, path, action.gid);
     case "create-volume":
       // Kubernetes does not apply fsGroup to a hostPath. The mode of volumes/ keeps the node's users out.
       return run("mkdir", ["-p", "-m", "0777", path], { timeouts, signal });

@@ -11,7 +11,13 @@ const RESTART_MS = 2_000;
 
 const Response = z.object({ id: z.int(), result: z.unknown().optional(), error: z.string().optional() });
 const DirectoryEntries = z.array(
-  z.object({ name: z.string(), isDirectory: z.boolean(), uid: z.number(), attributes: z.array(z.number()) }),
+  z.object({
+    name: z.string(),
+    isDirectory: z.boolean(),
+    uid: z.number(),
+    gid: z.number(),
+    attributes: z.array(z.number()),
+  }),
 );
 
 /** Starts the process at the first call, and again at the next call if it has exited. */
@@ -36,8 +42,12 @@ export class ProbeProcess implements Probe, Disposable {
     return z.int().nullable().parse(workedAt) ?? undefined;
   }
 
-  async list(path: string, attributes: readonly string[]): Promise<readonly DirectoryEntry[]> {
-    return DirectoryEntries.parse(await this.#call("list_directory", path, attributes));
+  async list(
+    path: string,
+    attributes: readonly string[],
+    names?: readonly string[],
+  ): Promise<readonly DirectoryEntry[]> {
+    return DirectoryEntries.parse(await this.#call("list_directory", path, attributes, names ?? null));
   }
 
   async hasFiles(roots: readonly string[], ignoredMtime: number): Promise<boolean> {

@@ -39,6 +39,55 @@ describe("directories", () => {
     expect(await withQuota()).to.eql([{ name: "ann", usedBytes: 1234 }]);
   });
 
+  const groups = [{ name: "lab", gid: 20_000, quotaBytes: 8 * MIB }];
+
+  it("creates a project folder in which only members write, and keeps it without the group", async () => {
+    expect((await node.want({ groups }))?.groups).to.eql([
+      { name: "lab", usedBytes: 0, quotaBytes: 8 * MIB },
+    ]);
+    const as = (uid: number, gid: number, script: string) =>
+      sh(
+        "env",
+        "-C",
+        at("shared"),
+        "setpriv",
+        `--reuid=${uid}`,
+        `--regid=${uid}`,
+        `--groups=${gid}`,
+        "sh",
+        "-ec",
+        script,
+      );
+    as(ANN, 20_000, "umask 077; mkdir lab/data; echo one >lab/data/file");
+    as(ANN + 1, 20_000, "echo two >>lab/data/file");
+    expect(() => as(ANN + 2, 20_001, "ls lab")).to.throw(/denied/);
+    expect(() => as(ANN, 20_000, "mv lab mine")).to.throw(/not permitted/);
+    expect(await node.want({})).to.not.have.property("groups");
+    expect(read(at("shared/lab/data/file"))).to.equal("one\ntwo\n");
+    expect(statSync(at("shared/lab/data/file")).gid).to.equal(20_000);
+  });
+
+  for (const script of [
+    `install -d -o ${ANN} -g 20000 lab`,
+    "mkdir lab",
+    "ln -s ../home/ann lab",
+    "touch lab",
+  ]) {
+    it(`neither adopts nor follows the result of \`${script}\``, async () => {
+      sh("env", "-C", at("shared"), "sh", "-c", script);
+      const state = () =>
+        sh(
+          "sh",
+          "-c",
+          'stat -L -c "%i %a %u %g" "$0"; getfattr -d -m- --absolute-names "$0"',
+          at("shared/lab"),
+        );
+      const before = state();
+      expect((await node.want({ groups }))?.groups?.[0]?.message).to.include("move it away");
+      expect(state()).to.equal(before);
+    });
+  }
+
   it("reports a home of another UID, and leaves its owner", async () => {
     const status = await node.want({ homes: [{ name: "ann", uid: ANN + 1 }] });
     expect(status?.homes?.[0]?.message).to.include(`belongs to UID ${ANN}`);

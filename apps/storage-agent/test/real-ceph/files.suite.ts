@@ -7,7 +7,9 @@ import {
   STORAGE_SNAPSHOT_PROGRAM,
 } from "@cluster-os/api";
 import { runProgram } from "@cluster-os/host";
+import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
+import { createGroupFolder } from "../../src/directories/group-folder.ts";
 import { Cluster } from "./cluster.ts";
 import type { Machine } from "./machine.ts";
 
@@ -16,9 +18,9 @@ describe("the files of one node", function () {
   let cluster: Cluster, node: Machine;
   const snapshots = (...args: string[]) =>
     runProgram(STORAGE_SNAPSHOT_PROGRAM, ["--state", node.roots.state, ...args]);
-  const runAs = (uid: number, script: string) =>
+  const runAs = (uid: number, script: string, group = uid) =>
     node
-      .shell(`cd shared; setpriv --reuid=${uid} --regid=${uid} --clear-groups sh -ec '${script}'`)
+      .shell(`cd shared; setpriv --reuid=${uid} --regid=${uid} --groups=${group} sh -ec '${script}'`)
       .catch(String);
   const take = async (): Promise<string> => {
     const name = fileSnapshotName("manual", Date.now());
@@ -51,6 +53,16 @@ describe("the files of one node", function () {
     expect(await runAs(1002, "touch project/new; cat project/file")).to.equal("text");
     for (const script of ["touch project/other", "exec 3<>pipe", "rm -f pipe"])
       expect(await runAs(1003, script)).to.match(/denied|not permitted/);
+  });
+
+  it("stay writable for the group in a project folder", async () => {
+    const root = node.mountPoint;
+    await createGroupFolder({ root, nodeName: "a", timeouts: Timeouts.DEFAULT }, `${root}/shared/lab`, 2000);
+    const create = "umask 077; mkdir lab/data; echo one >lab/data/file; stat -c %g:%a lab/data lab/data/file";
+    expect(await runAs(1001, create, 2000)).to.equal("2000:2770\n2000:660");
+    expect(await runAs(1002, "cd lab/data; echo two >>file; cat file", 2000)).to.equal("one\ntwo");
+    expect(await runAs(1002, "mv lab mine", 2000)).to.include("not permitted");
+    expect(await runAs(1003, "ls lab")).to.include("denied");
   });
 
   it("stay in a snapshot with their ACLs, and no mount can change snapshots", async () => {

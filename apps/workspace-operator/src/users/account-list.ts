@@ -7,12 +7,13 @@ import {
   type SlurmUser,
 } from "@cluster-os/api";
 import type { Assignment, Rejection } from "./assign.ts";
+import { listGroups } from "./groups.ts";
 
-/** A Secret holds 1 MiB. */
+/** A Secret holds 1 MiB. The rest is for the groups. */
 export const MAX_LIST_BYTES = 1_000_000;
 
 export interface ListInput {
-  readonly assignment: Pick<Assignment, "uids" | "owners">;
+  readonly assignment: Pick<Assignment, "uids" | "owners" | "gids">;
   readonly slurmUsers: readonly SlurmUser[];
   /** Password hashes by login name. */
   readonly passwords: ReadonlyMap<string, string>;
@@ -64,8 +65,10 @@ export function renderAccountList(input: ListInput): RenderedList {
     entries.set(name, entry);
   }
   const accounts = [...entries.values()].sort((left, right) => left.uid - right.uid);
-  const isSame = previous !== undefined && isDeepStrictEqual(previous.accounts, accounts);
-  return { list: isSame ? previous : { version: 1, revision, accounts }, problems };
+  const groups = listGroups(assignment.gids, { accounts, revision }, previous);
+  const list: AccountList = { version: 1, revision, accounts, ...(groups.length > 0 && { groups }) };
+  const isSame = previous !== undefined && isDeepStrictEqual({ ...previous, revision }, list);
+  return { list: isSame ? previous : list, problems };
 }
 
 function entryOf(base: ListedAccount, { assignment, slurmUsers }: ListInput): ListedAccount {
@@ -74,6 +77,7 @@ function entryOf(base: ListedAccount, { assignment, slurmUsers }: ListInput): Li
   const isOwn = owner !== undefined && !isFromSlurmCluster(owner);
   const { fullName, sshKeys } = (isOwn ? owner.spec : slurmUsers.find((user) => user.name === name)) ?? {};
   const { admin = false, disabled = false } = owner?.spec ?? {};
+  const groups = owner?.spec?.groups?.filter((group) => assignment.gids.has(group)) ?? [];
   return {
     name,
     uid,
@@ -82,6 +86,7 @@ function entryOf(base: ListedAccount, { assignment, slurmUsers }: ListInput): Li
     ...(admin && { admin }),
     ...(disabled && { disabled }),
     ...(passwordHash !== undefined && { passwordHash }),
+    ...(groups.length > 0 && { groups }),
     ...(!isOwn && { isFromSlurmCluster: true }),
     revision,
   };

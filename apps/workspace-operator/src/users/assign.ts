@@ -1,17 +1,21 @@
 import {
   ClusterUserSpecSchema,
+  describeLedgerName,
   FIRST_UID,
+  groupLedgerName,
   isFromSlurmCluster,
   LAST_UID,
+  MAX_GROUPS,
   UserName,
   userNameOf,
   type AccountsNodeStatus,
+  type ClusterGroupObject,
   type ClusterUserObject,
   type UidLedger,
   type UidLedgerEntry,
 } from "@cluster-os/api";
 
-/** Why a user is not ready. */
+/** Why a user or a group is not ready. */
 export interface Rejection {
   readonly reason: string;
   readonly message: string;
@@ -19,6 +23,7 @@ export interface Rejection {
 
 export interface AssignInput {
   readonly users: readonly ClusterUserObject[];
+  readonly groups?: readonly ClusterGroupObject[];
   /** The entries of SlurmCluster.spec.users. */
   readonly slurmUsers: readonly UidLedgerEntry[];
   readonly ledger: UidLedger;
@@ -33,16 +38,19 @@ export interface Assignment {
   readonly owners: ReadonlyMap<string, ClusterUserObject>;
   /** The ClusterUsers without an account, by object name. */
   readonly refusals: ReadonlyMap<string, Rejection>;
+  /** The GID of each group, and why the others have none. */
+  readonly gids: ReadonlyMap<string, number>;
+  readonly groupRefusals: ReadonlyMap<string, Rejection>;
   /** Must be stored before any of these UIDs is published. */
   readonly ledger: UidLedger;
 }
 
-/** Gives each user a UID. Users who have one go first, and automatic UIDs last, so that they take no other user's. */
-export function assignUids({ users, slurmUsers, ledger, reports }: AssignInput): Assignment {
+/** Gives each user a UID and each group a GID. Those who have one go first, and automatic IDs last, so that they take no other's. */
+export function assignUids({ users, groups = [], slurmUsers, ledger, reports }: AssignInput): Assignment {
   const refusals = new Map<string, Rejection>();
   const owners = new Map<string, ClusterUserObject>();
   for (const user of users.toSorted(bySeniority)) {
-    const refusal = refusalOfName(user, owners.get(userNameOf(user)));
+    const refusal = refusalOfName(user, owners.get(userNameOf(user)), groups);
     if (refusal) refusals.set(user.metadata.name, refusal);
     else owners.set(userNameOf(user), user);
   }
@@ -54,7 +62,10 @@ export function assignUids({ users, slurmUsers, ledger, reports }: AssignInput):
   };
   const own = [...owners].filter(([, user]) => !isFromSlurmCluster(user));
   for (const [name, { status }] of own) if (status?.uid !== undefined) claim(name, status.uid);
-  // As on the nodes, an entry of spec.users may take any UID that no current user has.
+  for (const { metadata, status } of groups)
+    if (status?.gid !== undefined && table.currentConflict(metadata.name, status.gid) === undefined)
+      table.assignGroup(metadata.name, status.gid);
+  // As on the nodes, an entry of spec.users may take any UID that no current user or group has.
   for (const { name, uid } of slurmUsers) if (!table.uids.has(name)) claim(name, uid);
   const waiting = () =>
     own.filter(([name, user]) => !table.uids.has(name) && !refusals.has(user.metadata.name));
@@ -69,7 +80,31 @@ export function assignUids({ users, slurmUsers, ledger, reports }: AssignInput):
     if (uid === undefined) refusals.set(metadata.name, { reason: "NoUidLeft", message });
     else table.assign(name, uid);
   }
-  return { uids: table.uids, owners, refusals, ledger: table.ledger };
+  const groupRefusals = new Map<string, Rejection>();
+  for (const name of groups.map(({ metadata }) => metadata.name).sort()) {
+    const refusal = table.gids.has(name) ? undefined : assignGid(name, table);
+    if (refusal) groupRefusals.set(name, refusal);
+  }
+  return { uids: table.uids, owners, refusals, gids: table.gids, groupRefusals, ledger: table.ledger };
+}
+
+function assignGid(group: string, table: UidTable): Rejection | undefined {
+  // The nodes keep a removed user's account, and with it a group of the same name.
+  if (table.formerUid(group) !== undefined)
+    return {
+      reason: "NameConflict",
+      message: "a user has or had this name; remove the group, and choose another name",
+    };
+  if (table.gids.size >= MAX_GROUPS)
+    return { reason: "TooManyGroups", message: `a cluster can have ${MAX_GROUPS} groups; remove one` };
+  const gid = table.formerGid(group) ?? table.unusedUid();
+  if (gid === undefined)
+    return {
+      reason: "NoGidLeft",
+      message: `all IDs from ${FIRST_UID} to ${LAST_UID} have been used; use the name of a removed group`,
+    };
+  table.assignGroup(group, gid);
+  return undefined;
 }
 
 function bySeniority(left: ClusterUserObject, right: ClusterUserObject): number {
@@ -78,13 +113,19 @@ function bySeniority(left: ClusterUserObject, right: ClusterUserObject): number 
   return keyOf(left) < keyOf(right) ? -1 : 1;
 }
 
-function refusalOfName(user: ClusterUserObject, owner: ClusterUserObject | undefined): Rejection | undefined {
+function refusalOfName(
+  user: ClusterUserObject,
+  owner: ClusterUserObject | undefined,
+  groups: readonly ClusterGroupObject[],
+): Rejection | undefined {
   if (owner) {
     const message = `the login name ${userNameOf(user)} belongs to the ClusterUser ${owner.metadata.name}; delete one of the two`;
     return { reason: "NameConflict", message };
   }
   // A user who has an account keeps it, even if a later release reserves the name.
   if (user.status?.uid !== undefined) return undefined;
+  if (groups.some(({ metadata, status }) => metadata.name === userNameOf(user) && status?.gid !== undefined))
+    return { reason: "NameConflict", message: "a group has this name; remove the user or the group" };
   const error =
     UserName.safeParse(userNameOf(user)).error ?? ClusterUserSpecSchema.safeParse(user.spec ?? {}).error;
   return error && { reason: "InvalidSpec", message: error.issues.map(({ message }) => message).join("; ") };
@@ -93,6 +134,7 @@ function refusalOfName(user: ClusterUserObject, owner: ClusterUserObject | undef
 /** The UIDs of the past, and those assigned so far in this pass. */
 class UidTable {
   readonly uids = new Map<string, number>();
+  readonly gids = new Map<string, number>();
   readonly #holders = new Map<number, string>();
   readonly #reports: AssignInput["reports"];
   readonly #used: Set<number>;
@@ -117,7 +159,17 @@ class UidTable {
 
   assign(name: string, uid: number): void {
     this.uids.set(name, uid);
-    this.#holders.set(uid, name);
+    this.#holders.set(uid, `the user ${name}`);
+    this.#record(name, uid);
+  }
+
+  assignGroup(name: string, gid: number): void {
+    this.gids.set(name, gid);
+    this.#holders.set(gid, `the group ${name}`);
+    this.#record(groupLedgerName(name), gid);
+  }
+
+  #record(name: string, uid: number): void {
     this.#used.add(uid);
     if (this.formerUid(name) === uid) return;
     this.#ledger = [
@@ -130,6 +182,13 @@ class UidTable {
     return this.#ledger.findLast((entry) => entry.name === name)?.uid;
   }
 
+  /** Undefined also if another name has had that ID, which a restored snapshot can cause. */
+  formerGid(group: string): number | undefined {
+    const own = groupLedgerName(group);
+    const gid = this.formerUid(own);
+    return this.#ledger.some(({ name, uid }) => uid === gid && name !== own) ? undefined : gid;
+  }
+
   unusedUid(): number | undefined {
     while (this.#used.has(this.#next)) this.#next += 1;
     return this.#next <= LAST_UID ? this.#next : undefined;
@@ -138,13 +197,13 @@ class UidTable {
   currentConflict(name: string, uid: number): string | undefined {
     const holder = this.#holders.get(uid);
     if (holder === undefined) return undefined;
-    return `uid ${uid} belongs to the user ${holder}; remove ${name}, and add it again with another uid`;
+    return `uid ${uid} belongs to ${holder}; remove ${name}, and add it again with another uid`;
   }
 
   formerConflict(name: string, uid: number): string | undefined {
     const holders = this.#ledger.filter((entry) => entry.uid === uid).map((entry) => entry.name);
     if (holders.length > 0 && !holders.includes(name))
-      return `uid ${uid} belonged to the user ${holders.join(", ")}, who may still own files; remove ${name}, and add it again without a uid`;
+      return `uid ${uid} belonged to ${holders.map(describeLedgerName).join(", ")}, who may still own files; remove ${name}, and add it again without a uid`;
     if (uid === this.formerUid(name)) return undefined;
     for (const [node, { retained = [] }] of this.#reports) {
       const old = retained.find((account) => account.name === name && account.uid !== uid);

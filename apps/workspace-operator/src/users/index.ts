@@ -18,10 +18,11 @@ const KEY = "users";
 const RESYNC_MS = 300_000;
 
 export function addUserControllers(context: WorkspaceContext): void {
-  const { clusterUsers, clusterNodes, slurmClusters } = context;
+  const { clusterUsers, clusterGroups, clusterNodes, slurmClusters } = context;
   const options = {
     ...context,
     users: () => clusterUsers.store.list(),
+    groups: () => clusterGroups.store.list(),
     nodes: () => clusterNodes.store.list(),
     slurmCluster: () => slurmClusters.store.get(SLURM_CLUSTER_NAME),
   };
@@ -31,6 +32,7 @@ export function addUserControllers(context: WorkspaceContext): void {
   });
   const map = (): readonly string[] => [KEY];
   feed(clusterUsers, controller, { map });
+  feed(clusterGroups, controller, { map });
   feed(slurmClusters, controller, { map, when: generationChanged });
   feed(clusterNodes, controller, {
     map,
@@ -46,5 +48,11 @@ export function addUserControllers(context: WorkspaceContext): void {
 /** The part of a node that a pass reads. */
 function viewOf(node: ClusterNodeObject): unknown {
   const { accounts, storage } = node.status ?? {};
-  return [isUp(node), accounts, storage?.home?.state, storage?.directories?.homes];
+  return [
+    isUp(node),
+    accounts,
+    storage?.home?.state,
+    storage?.directories?.homes,
+    storage?.directories?.groups,
+  ];
 }

@@ -89,7 +89,10 @@ export async function reconcileUsers(options: UserReconcilerOptions, signal: Abo
     const refusal = refused ?? problems.get(name);
     // A ClusterUser whose entry in spec.users is gone has neither, and is deleted below.
     if (account ?? refusal)
-      await writer.writeStatus(user, userStatus({ user, account, groups: list.groups, refusal, nodes, nowIso }));
+      await writer.writeStatus(
+        user,
+        userStatus({ user, account, groups: list.groups, refusal, nodes, nowIso }),
+      );
   }
   for (const group of groups) {
     const refusal = assignment.groupRefusals.get(group.metadata.name);

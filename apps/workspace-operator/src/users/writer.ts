@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import {
+  ClusterGroup,
   ClusterUser,
   findCondition,
   MANAGED_BY,
@@ -11,6 +12,8 @@ import {
   USER_SEED_SECRET,
   userNameOf,
   UserSeed,
+  type ClusterGroupObject,
+  type ClusterGroupStatus,
   type ClusterUserObject,
   type ClusterUserStatus,
 } from "@cluster-os/api";
@@ -28,6 +31,7 @@ import type { Logger } from "@cluster-os/std";
 import type { SlurmUserChanges } from "./slurm-users.ts";
 
 const CLUSTER_USERS = resourceOfDefinition<ClusterUserObject>(ClusterUser);
+const CLUSTER_GROUPS = resourceOfDefinition<ClusterGroupObject>(ClusterGroup);
 
 /** The cache is behind the API. Its next event starts another pass. */
 const ignoreStale = when((error) => error.isConflict || error.isNotFound, undefined);
@@ -109,6 +113,13 @@ export class UserWriter {
         action: "Apply",
         note: now.message.slice(0, 1000),
       });
+  }
+
+  async writeGroupStatus(group: ClusterGroupObject, status: ClusterGroupStatus): Promise<void> {
+    if (isDeepStrictEqual(group.status, status)) return;
+    await this.#options.client
+      .replace(CLUSTER_GROUPS, { ...group, status }, { ...this.#call, subresource: "status" })
+      .catch(ignoreStale);
   }
 
   async changeUsers({ create, update, remove }: SlurmUserChanges): Promise<void> {

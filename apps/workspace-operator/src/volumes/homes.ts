@@ -1,4 +1,10 @@
-import { type ClusterUserObject, type DirectoriesSpec, MAX_DIRECTORIES, userNameOf } from "@cluster-os/api";
+import {
+  type ClusterGroupObject,
+  type ClusterUserObject,
+  type DirectoriesSpec,
+  MAX_DIRECTORIES,
+  userNameOf,
+} from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
 import { bytesOf } from "./quantity.ts";
 
@@ -17,4 +23,12 @@ export function planHomes(
     })
     .sort((one, other) => one.uid - other.uid || compareText(one.name, other.name))
     .slice(0, MAX_DIRECTORIES);
+}
+
+/** Lists the project folder of every group that has a GID, or returns undefined if there is none. */
+export function planGroupFolders(groups: readonly ClusterGroupObject[]): DirectoriesSpec["groups"] {
+  const folders = groups.flatMap(({ metadata: { name }, spec, status }) =>
+    status?.gid === undefined ? [] : [{ name, gid: status.gid, quotaBytes: bytesOf(spec?.quota) }],
+  );
+  return folders.length === 0 ? undefined : folders.sort((one, other) => one.gid - other.gid);
 }

@@ -13,7 +13,7 @@ import {
 import { feed, KubeError, keyOf, removeFinalizer, RESOURCES } from "@cluster-os/kube";
 import { again, DONE } from "@cluster-os/reconcile";
 import type { WorkspaceContext } from "../context.ts";
-import { planHomes } from "./homes.ts";
+import { planGroupFolders, planHomes } from "./homes.ts";
 import { CLAIMS, STORAGE_CLASSES, VOLUMES } from "./objects.ts";
 import { type Notice, planVolumes, VOLUME_FINALIZER, type VolumeAction } from "./plan.ts";
 import { missingStorageClass } from "./storage-class.ts";
@@ -22,7 +22,7 @@ import { missingStorageClass } from "./storage-class.ts";
 const REPEAT_NOTICE_MS = 10 * 60_000;
 
 export function addProvisioner(context: WorkspaceContext): void {
-  const { client, clusterNodes, clusterUsers, sharedFilesystems, claims, volumes } = context;
+  const { client, clusterNodes, clusterUsers, clusterGroups, sharedFilesystems, claims, volumes } = context;
   const classes = context.storageClasses;
   const configMaps = context.watch(RESOURCES.configMap, {
     selection: { namespace: NAMESPACE, fieldSelector: `metadata.name=${DIRECTORIES_CONFIG_MAP}` },
@@ -53,13 +53,17 @@ export function addProvisioner(context: WorkspaceContext): void {
     notify(plan.notices);
     if (filesystem === undefined) return DONE;
     const homes = planHomes(clusterUsers.store.list(), filesystem.spec?.defaultHomeQuota);
+    const groups = planGroupFolders(clusterGroups.store.list());
     const storageClass = filesystem.spec?.disabled ? undefined : missingStorageClass(classes.store.list());
     // One write that fails must not hold up the others.
     const errors: unknown[] = [];
     const attempt = (write: Promise<unknown>): Promise<unknown> =>
       write.catch((error: unknown) => isOutdated(error) || errors.push(error));
     await attempt(
-      publish({ version: 1, homes, volumes: plan.volumes, removeVolumes: plan.removeVolumes }, signal),
+      publish(
+        { version: 1, homes, groups, volumes: plan.volumes, removeVolumes: plan.removeVolumes },
+        signal,
+      ),
     );
     if (storageClass !== undefined) await attempt(client.create(STORAGE_CLASSES, storageClass, { signal }));
     for (const action of plan.actions) await attempt(applyAction(context, action, signal));
@@ -73,6 +77,7 @@ export function addProvisioner(context: WorkspaceContext): void {
   feed(volumes, controller, { map });
   feed(configMaps, controller, { map });
   feed(clusterUsers, controller, { map });
+  feed(clusterGroups, controller, { map });
   feed(sharedFilesystems, controller, { map });
   feed(clusterNodes, controller, { map: (node) => (node.status?.storage?.directories ? map() : []) });
 }

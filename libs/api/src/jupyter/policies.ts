@@ -41,6 +41,10 @@ export function notebookPolicies(): readonly PlainObject[] {
           expression: `string(${UID}) in params.?data.?uids.orValue("").split(" ")`,
           message: "a notebook pod must run with the UID of an enabled ClusterUser",
         },
+        {
+          expression: `object.spec.?securityContext.?supplementalGroups.orValue([]).all(gid, string(gid) in params.?data[?("groups." + string(${UID}))].orValue("").split(" "))`,
+          message: "a notebook pod may have only the groups that its user is a member of",
+        },
       ],
     }),
   ];
@@ -51,13 +55,13 @@ const POD_VALIDATIONS = [
     expression: [
       `${UID} >= 1000 && ${UID} <= ${LAST_UID}`,
       `object.spec.securityContext.?runAsGroup.orValue(0) == ${UID}`,
-      absent("object.spec.securityContext", "fsGroup", "supplementalGroups"),
+      absent("object.spec.securityContext", "fsGroup"),
       everyContainer(
         `c.?securityContext.?runAsUser.orValue(${UID}) == ${UID}`,
         `c.?securityContext.?runAsGroup.orValue(${UID}) == ${UID}`,
       ),
     ].join(" && "),
-    message: "a notebook pod must run with one user's UID and GID, and no other groups",
+    message: "a notebook pod must run with one user's UID and GID, and no fsGroup",
   },
   {
     expression: everyContainer(

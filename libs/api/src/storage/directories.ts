@@ -35,6 +35,10 @@ export const DirectoriesSpec = z.object({
   version: z.literal(1),
   /** A home without `quotaBytes` has no quota. A home that is not listed is left as it is. */
   homes: z.array(z.object({ name: DirectoryName, uid: z.int().min(1), quotaBytes: Bytes.optional() })),
+  /** The project folders in /shared. One that is not listed is left as it is. */
+  groups: z
+    .array(z.object({ name: DirectoryName, gid: z.int().min(1), quotaBytes: Bytes.optional() }))
+    .optional(),
   /** A volume that is not listed is left as it is. */
   volumes: z.array(z.object({ name: DirectoryName, quotaBytes: Bytes })),
   /** The volumes whose directories are to be deleted with all their files. */
@@ -43,7 +47,7 @@ export const DirectoriesSpec = z.object({
 export type DirectoriesSpec = z.output<typeof DirectoriesSpec>;
 
 const DirectoryStatus = z.object({
-  name: z.string().max(63).describe("Name of the user or of the PersistentVolume."),
+  name: z.string().max(63).describe("Name of the user, the group or the PersistentVolume."),
   usedBytes: Bytes.optional().describe("Total size of the files. Absent if the directory does not exist."),
   quotaBytes: Bytes.optional().describe("The quota in force. Absent if there is none."),
   message: z.string().max(256).optional().describe("Why the directory is not in the desired state."),
@@ -57,6 +61,7 @@ export const DirectoriesStatus = z
       .boolean()
       .describe("Whether there is any file in a home, a volume or /shared, apart from copies of /etc/skel."),
     homes: listMap(DirectoryStatus, ["name"], MAX_DIRECTORIES, "The home directories."),
+    groups: listMap(DirectoryStatus, ["name"], MAX_DIRECTORIES, "The project folders of groups."),
     volumes: listMap(DirectoryStatus, ["name"], MAX_DIRECTORIES, "The directories of PersistentVolumes."),
     removedVolumes: z
       .array(z.string().max(63))

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Feature } from "../features/feature.ts";
+import { ClusterGroup } from "./cluster-group.ts";
 import {
   ClusterUser,
   clusterUserObject,
@@ -16,7 +17,7 @@ const SEEDED_PASSWORD = "cluster-os.dev/seeded-password";
 
 export const usersFeature: Feature = {
   name: "users",
-  definitions: [ClusterUser],
+  definitions: [ClusterUser, ClusterGroup],
   agentRules: () => ({
     cluster: [],
     namespaced: [
@@ -30,7 +31,8 @@ export const usersFeature: Feature = {
   }),
   policies: USER_POLICIES,
   // The files of a seeded user count through the SharedFilesystem and the ClusterNodes. See also findChangedPassword.
-  useOf({ metadata: { name, labels, generation = 1 } }) {
+  useOf({ kind, metadata: { name, labels, generation = 1 } }) {
+    if (kind === ClusterGroup.kind) return `the group ${name}`;
     const isAsSeeded = labels?.[USER_SOURCE_LABEL] === USER_SOURCES.configFile && generation === 1;
     return isAsSeeded ? undefined : `the user ${name}`;
   },

@@ -1,4 +1,4 @@
-/** The ConfigMap that records every UID that was ever assigned, so that none is reused. */
+/** The ConfigMap that records every UID and GID that was ever assigned, so that none is reused. */
 export const UID_LEDGER_CONFIG_MAP = "user-ids";
 export const UID_LEDGER_KEY = "uids";
 
@@ -25,4 +25,17 @@ export function parseUidLedger(text: string): UidLedger {
 
 export function formatUidLedger(ledger: UidLedger): string {
   return ledger.map(({ name, uid }) => `${name}:${uid}\n`).join("");
+}
+
+/** A group's name in the ledger. Each user has a GID equal to the UID, so users and groups share one range. */
+export function groupLedgerName(group: string): string {
+  return `@${group}`;
+}
+
+export function isGroupLedgerName(name: string): boolean {
+  return name.startsWith("@");
+}
+
+export function describeLedgerName(name: string): string {
+  return isGroupLedgerName(name) ? `the group ${name.slice(1)}` : `the user ${name}`;
 }

@@ -2,6 +2,7 @@
 import { PasswordHash } from "@cluster-os/config";
 import { z } from "zod";
 import { AccountName, FullName, SshKeys, Uid, UserName } from "./fields.ts";
+import { GroupReference } from "./group-fields.ts";
 
 /** Holds one password hash for each user who has a password. The key is the login name. */
 export const USER_PASSWORDS_SECRET = "user-passwords";
@@ -25,6 +26,7 @@ const ListedAccount = z.object({
   admin: z.boolean().optional(),
   disabled: z.boolean().optional(),
   passwordHash: PasswordHash.optional(),
+  groups: z.array(GroupReference).optional(),
   /** Whether the account follows an entry of SlurmCluster.spec.users. */
   isFromSlurmCluster: z.boolean().optional(),
   /** The revision of the list in which this entry last changed. */
@@ -32,11 +34,20 @@ const ListedAccount = z.object({
 });
 export type ListedAccount = z.output<typeof ListedAccount>;
 
+const ListedGroup = z.object({
+  name: GroupReference,
+  gid: Uid,
+  /** The revision of the list in which this group or its members last changed. */
+  revision: z.int().min(0),
+});
+export type ListedGroup = z.output<typeof ListedGroup>;
+
 /** All accounts of the cluster. A node locks the managed accounts that are not listed. */
 export const AccountList = z.object({
   version: z.literal(1),
   revision: z.int().min(0),
   accounts: z.array(ListedAccount),
+  groups: z.array(ListedGroup).optional(),
 });
 export type AccountList = z.output<typeof AccountList>;
 

@@ -2,7 +2,13 @@
 import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { ClusterUser, userNameOf, type ClusterUserObject } from "@cluster-os/api";
+import {
+  ClusterUser,
+  describeLedgerName,
+  isGroupLedgerName,
+  userNameOf,
+  type ClusterUserObject,
+} from "@cluster-os/api";
 import { resourceOfDefinition } from "@cluster-os/kube/resource";
 import { describeError, quantity } from "@cluster-os/std";
 import { imagesOf, kindOf, titleOf, type ClusterState } from "../state/format.ts";
@@ -119,9 +125,10 @@ function describePlan({ state, size, objects, adjustments, occupied, hasDatabase
     ]),
     ...section("Kept, although the backup differs:", titles("keep")),
     ...section("Notes:", [
-      ...adjustments.uids.map(
-        ({ name, from, to }) =>
-          `${name} has UID ${to} here instead of ${from}. Files, ACLs and job records follow.`,
+      ...adjustments.uids.map(({ name, from, to }) =>
+        isGroupLedgerName(name)
+          ? `The GID of ${describeLedgerName(name)} is ${to} here instead of ${from}. Files and ACLs follow.`
+          : `${name} has UID ${to} here instead of ${from}. Files, ACLs and job records follow.`,
       ),
       ...adjustments.administrators.map(
         (name) => `The administrator ${name} keeps the present password and keys.`,

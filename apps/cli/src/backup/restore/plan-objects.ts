@@ -40,7 +40,8 @@ const ORDER: readonly string[] = [
     "Secret",
     "ConfigMap",
   ],
-  ...["ClusterConfiguration", "SharedFilesystem", "SlurmCluster", "ClusterUser", "SoftwareEnvironment"],
+  ...["ClusterConfiguration", "SharedFilesystem", "SlurmCluster"],
+  ...["ClusterGroup", "ClusterUser", "SoftwareEnvironment"],
   ...["PersistentVolume", "PersistentVolumeClaim", "LimitRange", "*"],
   ...[
     "Pod",

@@ -41,7 +41,14 @@ export const TRANSIENT_KINDS: readonly string[] = [
 
 /** Kinds that count whichever component created them. */
 const ALWAYS: readonly string[] = [
-  ...["ClusterConfiguration", "ClusterUser", "JupyterHub", "SharedFilesystem", "SlurmCluster"],
+  ...[
+    "ClusterConfiguration",
+    "ClusterGroup",
+    "ClusterUser",
+    "JupyterHub",
+    "SharedFilesystem",
+    "SlurmCluster",
+  ],
   ...["LimitRange", "PersistentVolume", "PersistentVolumeClaim", "ResourceQuota"],
 ];
 

@@ -32,8 +32,8 @@ export function desiredAccounts(sources: AccountSources): readonly DesiredAccoun
   const fromSlurm = slurmUsers
     .filter((user) => !own.some(({ name, uid }) => name === user.name || uid === user.uid))
     .map((user): DesiredAccount => {
-      const { admin, disabled, passwordHash } = listed.find(({ name }) => name === user.name) ?? {};
-      return restrict({ ...user, admin, disabled, passwordHash });
+      const { admin, disabled, passwordHash, groups } = listed.find(({ name }) => name === user.name) ?? {};
+      return restrict({ ...user, admin, disabled, passwordHash, ...(groups && { groups }) });
     });
   return [...own, ...fromSlurm];
 }

@@ -24,6 +24,9 @@ export interface Account {
 export interface Group {
   readonly name: string;
   readonly gid: number;
+  readonly members?: readonly string[];
+  /** Whether node-agent created it for a ClusterGroup. */
+  readonly isManaged?: boolean;
 }
 
 export interface ObservedAccounts {

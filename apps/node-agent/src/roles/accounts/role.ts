@@ -195,7 +195,11 @@ export class AccountsRole implements NodeRole {
   }
 
   /** Returns the state after the changes. A failed action skips the remaining actions for the same group only. */
-  async #applyGroups(groups: readonly ListedGroup[], users: readonly DesiredAccount[], signal: AbortSignal): Promise<{ readonly observed: ObservedAccounts; readonly problems: readonly GroupProblem[] }> {
+  async #applyGroups(
+    groups: readonly ListedGroup[],
+    users: readonly DesiredAccount[],
+    signal: AbortSignal,
+  ): Promise<{ readonly observed: ObservedAccounts; readonly problems: readonly GroupProblem[] }> {
     const { host, logger } = this.#options;
     const observed = await host.observe();
     const { actions, problems } = planGroups(observed, groups, users);
@@ -212,7 +216,10 @@ export class AccountsRole implements NodeRole {
         failures.push({ group: name, message: message.slice(0, 512) });
       }
     }
-    return { observed: actions.length > 0 ? await host.observe() : observed, problems: [...problems, ...failures] };
+    return {
+      observed: actions.length > 0 ? await host.observe() : observed,
+      problems: [...problems, ...failures],
+    };
   }
 
   async #createHomes(

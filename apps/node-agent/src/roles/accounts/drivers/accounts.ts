@@ -7,6 +7,7 @@ import {
   type AccountAction,
   type ObservedAccounts,
 } from "../plan.ts";
+import { readManagedGroups } from "./groups.ts";
 import { readSshKeys, writeSshKeys } from "./ssh-keys.ts";
 
 /** In the last field of an account's comment, which only root can change. It identifies a half-created account. */
@@ -37,7 +38,16 @@ export async function readAccounts(): Promise<ObservedAccounts> {
       passwordHash: /^\$2[aby]\$/.test(hash) ? hash : undefined,
     });
   }
-  return { accounts, groups: groups.map(([name = "", , gid]) => ({ name, gid: Number(gid) })) };
+  const managedGroups = await readManagedGroups();
+  return {
+    accounts,
+    groups: groups.map(([name = "", , gid = "", members]) => ({
+      name,
+      gid: Number(gid),
+      members: members ? members.split(",") : [],
+      isManaged: managedGroups.has(`${name}:${gid}`),
+    })),
+  };
 }
 
 /** Changes an account with the programs of the package passwd. None of these calls touches a home directory. */
