@@ -40,10 +40,16 @@ export async function newNode(): Promise<void> {
   for (const path of [ENVIRONMENTS_STATE_DIRECTORY, STORAGE_MOUNT_POINT]) await emptyDisk(path);
 }
 
+/** Debian's Python, laid out like conda's without pip. */
+const ADD_PYTHON = `mkdir -p lib/python3.13
+cp /usr/bin/python3.13 bin && ln -s python3.13 bin/python
+ln -s /usr/lib/python3.13/* lib/python3.13 && rm lib/python3.13/{EXTERNALLY-MANAGED,ensurepip}
+install -D --target-directory=lib/python3.13/ensurepip/_bundled /usr/share/python-wheels/pip-*.whl`;
+
 /** Writes a version whose program `which-version` prints its ID. */
 export async function makeVersion(
   id: string,
-  { variables = {}, directory = environmentStorePath(id), content = "" } = {},
+  { variables = {}, directory = environmentStorePath(id), content = "", hasPython = false } = {},
 ): Promise<EnvironmentManifest> {
   const tree = join(await mkdtemp("/tmp/image-"), "tree");
   const files = {
@@ -55,6 +61,7 @@ export async function makeVersion(
     await mkdir(dirname(join(tree, path)), { recursive: true });
     await writeFile(join(tree, path), text, { mode: 0o755 });
   }
+  if (hasPython) await execa("bash", ["-ec", ADD_PYTHON], { cwd: tree });
   await mkdir(directory, { recursive: true });
   const image = join(directory, "image.sqfs");
   await execa("mksquashfs", [tree, image, "-noappend", "-comp", "zstd", "-mem", "64M"]);
@@ -68,7 +75,7 @@ export async function makeVersion(
     downloadBytes: 1,
     kernel: true,
     variables,
-    packages: [{ name: "tool", version: "1.0", source: "conda", requested: true }],
+    packages: Object.entries({ tool: "1.0", ...(hasPython && { python: "3.13.5" }) }).map(([name, version]) => ({ name, version, source: "conda", requested: true })),
   };
   await writeJson(join(directory, "manifest.json"), manifest);
   for (const name of ["lock.json", "lock.txt"]) await writeFile(join(directory, name), `lock of ${id}`);

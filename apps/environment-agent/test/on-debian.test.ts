@@ -31,7 +31,7 @@ describe("environments on Debian, with real mounts, Lmod, sshd and SLURM", funct
     this.skip();
   });
 
-  for (const suite of ["images", "settled", "builds", "shells", "sessions"]) {
+  for (const suite of ["images", "settled", "builds", "shells", "sessions", "user-packages"]) {
     it(`passes ${suite}.suite.ts`, async () => {
       const directory = await mkdtemp(join(tmpdir(), "environments-"));
       try {

@@ -2,7 +2,7 @@ import { expect } from "chai";
 import type { JupyterCluster } from "./cluster.ts";
 
 /** Runs the code cells of the copy in the user's home. */
-const RUN_ALL = `import json
+export const RUN_EXAMPLE = `import json
 for cell in json.load(open("examples/cluster.ipynb"))["cells"]:
     if cell["cell_type"] == "code":
         exec("".join(cell["source"]))`;
@@ -17,7 +17,7 @@ export function example(cluster: JupyterCluster): void {
   it("the example notebook runs a multiprocessing map and an MPI job, and squeue and srun work", async () => {
     const user = await cluster.newUser("example");
     await user.start("slurm");
-    const output = await user.runCell(RUN_ALL);
+    const output = await user.runCell(RUN_EXAMPLE);
     expect(output).to.include("9592 primes below 100,000");
     const free = Number(/(\d+) of 3 nodes have a free CPU/.exec(output)?.[1]);
     // The notebook may fill its own node.

@@ -6,6 +6,7 @@ import {
   type DesiredEnvironment,
   type EnvironmentManifest,
 } from "@cluster-os/api";
+import { PYTHON_VERSION_VARIABLE } from "./variables.ts";
 
 type Variables = EnvironmentManifest["variables"];
 
@@ -80,12 +81,29 @@ function modulefile(name: string, id: string, variables: Variables | undefined, 
     'prepend_path("PATH", prefix .. "/bin")',
     'pushenv("CONDA_PREFIX", prefix)',
     `pushenv("CONDA_DEFAULT_ENV", ${luaString(name)})`,
-    ...Object.entries({ PYTHONNOUSERSITE: "1", ...variables }).map(
+    ...Object.entries(variables ?? {}).map(
       ([variable, value]) => `pushenv(${luaString(variable)}, ${luaString(value)})`,
     ),
+    ...userPackages(name, variables ?? {}),
     `if isDir(prefix .. "/etc/conda/activate.d") then source_sh("bash", "${ENVIRONMENTS_ROOT}/activate.sh " .. prefix) end`,
     "",
   ].join("\n");
+}
+
+/** pip installs into PYTHONUSERBASE, because the environment is read-only. `run` sets the same variables. */
+function userPackages(name: string, variables: Variables): readonly string[] {
+  const python = variables[PYTHON_VERSION_VARIABLE];
+  if (python === undefined) return [];
+  const inHome = luaString(`/.local/share/cluster-os/python/${name}/${python}`);
+  const chosen = variables["PYTHONUSERBASE"];
+  return [
+    ...(chosen === undefined
+      ? [`local base = (os.getenv("HOME") or "/nonexistent") .. ${inHome}`, 'pushenv("PYTHONUSERBASE", base)']
+      : [`local base = ${luaString(chosen)}`]),
+    'prepend_path("PATH", base .. "/bin")',
+    `prepend_path("PATH", "${ENVIRONMENTS_ROOT}/pip/bin")`,
+    `append_path("PYTHONPATH", "${ENVIRONMENTS_ROOT}/pip")`,
+  ];
 }
 
 function kernelSpec(name: string): string {

@@ -78,7 +78,7 @@ case "$#:${1-} ${2-}" in
     printf '%s\n' "conda $*: not available, because this cluster has read-only environments instead of a conda installation." \
       "Use one:              module load NAME (or: conda activate NAME)" \
       "Create or change one: cluster-os env create NAME -f environment.yml" \
-      "Add pip packages:     python -m venv --system-site-packages DIRECTORY" \
+      "Add pip packages:     module load NAME; pip install PACKAGE" \
       "Use your own conda:   source DIRECTORY/etc/profile.d/conda.sh" >&2
     return 1
     ;;

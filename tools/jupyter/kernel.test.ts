@@ -1,0 +1,57 @@
+import { existsSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect } from "chai";
+import { execa } from "execa";
+import { CACHE } from "../deb/args.ts";
+import { SMALL_WHEEL, WRITE_SMALL_WHEEL } from "../test/small-wheel.ts";
+import { debianRoot } from "./debian.ts";
+import { collectOwnFiles, environmentKey, stageServerTree } from "./server-tree.ts";
+
+describe("the default kernel in the notebook image", function () {
+  this.timeout(600_000);
+  let directory = "";
+
+  before(async function () {
+    directory = await mkdtemp(join(tmpdir(), "cluster-os-kernel-"));
+    if (process.getuid?.() !== 0 || !existsSync(join(CACHE, "jupyter/environment", await environmentKey()))) {
+      console.log("      skipped: needs root, and a build of cluster-os-jupyter");
+      this.skip();
+    }
+    await collectOwnFiles(join(directory, "own"));
+    await stageServerTree(join(directory, "package"), join(directory, "own"));
+  });
+  afterEach(() => rm(join(directory, "home"), { recursive: true, force: true }));
+  after(() => rm(directory, { recursive: true, force: true }));
+
+  async function shell(script: string): Promise<string> {
+    const options = { env: { SCRIPT: script }, stdin: "ignore", killSignal: "SIGKILL" } as const;
+    return (await execa(join(import.meta.dirname, "in-pod.sh"), [await debianRoot(), directory], options)).stdout;
+  }
+
+  it("has the scientific packages", async () => {
+    const modules = "ipywidgets, matplotlib.figure, numpy.testing, pandas.testing, scipy.stats, sklearn";
+    expect(await shell(`python -c 'import ${modules}; print(scipy.stats.norm.cdf(0))'`)).to.equal("0.5");
+  });
+
+  it("has the everyday tools", async () => {
+    const script = `type nano rsync ssh unzip vi wget >&2; git init -q one
+      git -C one -c user.name=Ada -c user.email=ada@example.org commit -q --allow-empty -m first
+      git clone -q one two; git -C two log --format=%s`;
+    expect(await shell(script)).to.equal("first");
+  });
+
+  it("installs a wheel from a cell, imports the modules beside the notebook, and uninstalls in a terminal", async () => {
+    const cell = `${WRITE_SMALL_WHEEL}\n%pip install --no-index ./${SMALL_WHEEL}\nimport mine, small; small.main()`;
+    const run = `touch mine.py; echo 'raise SystemExit' >pathlib.py; echo '${cell}' >cell; jupyter run cell`;
+    expect(await shell(run)).to.match(/^42$/m);
+    expect(await shell("small; pip uninstall --yes small")).to.match(/^42\n.*Successfully uninstalled/s);
+  });
+
+  it("prefers the user's packages, which the server never loads", async () => {
+    const script = `echo 'print("mine")' >"$(python -m site --user-site)/traitlets.py"
+      python -c 'import os, traitlets; print(os.system("jupyter kernelspec list >&2"))'`;
+    expect(await shell(script)).to.equal("mine\n0");
+  });
+});
