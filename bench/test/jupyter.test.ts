@@ -11,7 +11,7 @@ describe("the JupyterHub benchmark", () => {
     });
     expect(jupyterRows([run(6, 4), run(10, 10), run(4, 2)])).to.deep.include([
       "first cell in a pod (times kubectl run)",
-      "1.5",
+      "1.1",
       "1.50, 1.00, 2.00",
       "1.50",
     ]);

@@ -39,7 +39,7 @@ export function jupyterRows(runs: readonly JupyterRun[]): (readonly string[])[] 
       row(`first cell in a ${kind}, with ${DIRECT[kind]} (s)`, "", 1, (run) => run[kind].directS),
       row(
         `first cell in a ${kind} (times ${DIRECT[kind]})`,
-        "1.5",
+        "1.1",
         2,
         (run) => run[kind].hubS / run[kind].directS,
       ),
