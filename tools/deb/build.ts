@@ -42,6 +42,7 @@ import {
 } from "./stage.ts";
 import { bundleImagePrograms, stageImage } from "./stage-image.ts";
 import { withVersion } from "./stamp.ts";
+import { EXAMPLES } from "./static-files.ts";
 import { UNIT_DIRECTORY, unitsOf } from "./units.ts";
 import { readVersions, type Versions } from "./version.ts";
 
@@ -127,7 +128,7 @@ async function programsKey(name: PackageName, bundled: Bundled, minor: Minor): P
     return keyOf(await keyOfFiles(bundled.host), await stagedBuilderKey());
   if (name !== "cluster-os") return existsSync(bundled.host) ? keyOfFiles(bundled.host) : "";
   return keyOf(
-    await keyOfFiles(bundled.host, await nodeWireguard()),
+    await keyOfFiles(bundled.host, EXAMPLES, await nodeWireguard()),
     await operatorsImageKey(bundled.pod),
     await addonsImageKey(),
     await chartKey(),

@@ -4,13 +4,20 @@ import { dirname, join, relative } from "node:path";
 import { REPOSITORY } from "./args.ts";
 import type { PackageName } from "./packages.ts";
 
+export const EXAMPLES = join(REPOSITORY, "docs/examples");
+
 /** The files that a package installs unchanged, laid out as on a node. */
 export function staticFilesOf(name: PackageName): string {
   return join(REPOSITORY, "infra/deb", name, "root");
 }
 
 export async function stageStaticFiles(root: string, name: PackageName): Promise<void> {
-  const sources = staticFilesOf(name);
+  await copyTree(staticFilesOf(name), root);
+  // Not below /usr/share/doc, which small installations leave out.
+  if (name === "cluster-os") await copyTree(EXAMPLES, join(root, "usr/share/cluster-os/examples"));
+}
+
+async function copyTree(sources: string, root: string): Promise<void> {
   if (!existsSync(sources)) return;
   for (const entry of await readdir(sources, { recursive: true, withFileTypes: true })) {
     if (entry.isDirectory()) continue;

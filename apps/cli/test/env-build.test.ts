@@ -33,7 +33,10 @@ describe("env build: with the real builder", function () {
   });
 
   function build(spec: string, flags = "") {
-    const path = file("environment.yml", `channels:\n- file://${file("")}\ndependencies:\n- ${spec}\n`);
+    const path = file(
+      "environment.yml",
+      `channels:\n- file://${file("")}\n- nodefaults\ndependencies:\n- ${spec}\n`,
+    );
     return type(`env build tiny -f ${path} --to ${file("out")} ${flags}`);
   }
 

@@ -1,3 +1,4 @@
+import { readdirSync } from "node:fs";
 import { baseObjects, ENVIRONMENTS_REPORT_PATH, type SoftwareEnvironmentObject } from "@cluster-os/api";
 import { waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
@@ -44,8 +45,8 @@ describe("env: input", () => {
   }
 
   it("names the bad line of a file before it contacts the cluster", async () => {
-    const { stderr } = await type(`env create a -f ${file("a.yml", `${FILE}  - pip: [-e .]`)}`);
-    expect(stderr).to.include("a.yml cannot be used:\n  line 3: local files");
+    const { stderr } = await type(`env create a -f ${file("a.yml", `${FILE}  - pip: [a=1]`)}`);
+    expect(stderr).to.include('a.yml cannot be used:\n  line 3: "a=1"');
     expect((await type("env create a -f /dev/zero")).stderr).to.include("64 KiB");
   });
 });
@@ -171,6 +172,30 @@ describe("env: with a real API server", function () {
     expect(await run("remove firs")).to.include("did you mean first?");
     await run("remove first");
     expect(await run("list -o json")).to.equal("[]\n");
+  });
+
+  it("sends the files that a file names, and keeps only the current ones", async () => {
+    const stored = () => readdirSync(file("system/environments/uploads/local"));
+    const path = file("a.yml", `${FILE}  - pip: [-r requirements.txt]`);
+    file("requirements.txt", Buffer.from("\uFEFF-e .\r\n", "utf16le"));
+    file(".gitignore", "system");
+    for (const command of ["create", "update"]) {
+      file("setup.py", `# ${command}`);
+      expect(await run(`${command} local -f ${path} --no-wait`)).to.include('without ".gitignore"');
+      expect(await run(`create local -f ${path} --no-wait`)).not.to.include("already exists");
+      await run("update local --no-wait");
+      const { includes, uploads } = (await get("local")).spec;
+      expect(includes).to.deep.equal([{ path: "requirements.txt", text: "-e .\n" }]);
+      expect(stored()).to.deep.equal([uploads?.[0]?.sha256]);
+    }
+    await run("remove local");
+    expect(stored()).to.deep.equal([]);
+  });
+
+  it("builds again when only nodefaults is added", async () => {
+    await run(`create own -f ${file("a.yml", `${FILE}channels: [lab]`)} --no-wait`);
+    await run(`update own -f ${file("a.yml", `${FILE}channels: [lab, nodefaults]`)} --no-wait`);
+    expect((await get("own")).spec.revision).to.equal(1);
   });
 
   it("imports a bundle, which replaces an environment only on request", async () => {

@@ -84,7 +84,10 @@ export function fillAndBackUp(lab: Lab): void {
 async function requestResources(lab: Lab, name: string): Promise<void> {
   await writeChannel(join(DIRECTORY, "channel"), name, { version: 1 });
   const channel = await lab.router().serve(name, join(DIRECTORY, "channel"));
-  await applyEnvironment(name, `channels:\n  - ${channel}/\ndependencies:\n  - greeter 1.*\n`);
+  await applyEnvironment(
+    name,
+    `channels:\n  - ${channel}/\n  - nodefaults\ndependencies:\n  - greeter 1.*\n`,
+  );
   await apply({ apiVersion: "v1", kind: "Secret", metadata: { name }, stringData: { token: newPassword() } });
   const labels = { app: name };
   const containers = [{ ...PROBE, volumeMounts: [{ name: "data", mountPath: "/data" }] }];

@@ -34,7 +34,7 @@ export class TinyEnvironment {
   }
 
   file(version: number, channel = this.#channel): string {
-    return `channels:\n  - ${channel}/\ndependencies:\n  - greeter ${version}.*\n`;
+    return `channels:\n  - ${channel}/\n  - nodefaults\ndependencies:\n  - greeter ${version}.*\n`;
   }
 
   /** Publishes a release and requests it, without waiting for the build. */

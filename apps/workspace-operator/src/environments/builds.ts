@@ -79,11 +79,12 @@ export function nextAttempt(
   observed: Observed,
 ): Attempt | string | undefined {
   const { now, settings } = observed;
-  const sourceKey = liveEnvironment(observed, name)?.source.key;
+  const source = liveEnvironment(observed, name)?.source;
+  const sourceKey = source?.key;
   if (sourceKey === undefined || sourceKey === built?.sourceKey) return undefined;
   if (attempt && now < (attempt.failure?.retryAt ?? Infinity)) return undefined;
   const earlierNodes = attempt ? [...attempt.earlierNodes, attempt.node] : [];
-  const choice = chooseNode(earlierNodes, all, observed);
+  const choice = chooseNode(earlierNodes, source?.needsSources === true, all, observed);
   if (typeof choice === "string") return choice;
   const settingsKey = hashOf(settings.build);
   const id = hashOf(name, sourceKey, settingsKey, now);
@@ -101,6 +102,7 @@ export function nextAttempt(
 /** Prefers nodes that have not failed this build, and then the most memory, which solving needs. */
 function chooseNode(
   earlierNodes: readonly string[],
+  needsSources: boolean,
   all: readonly EnvironmentRecord[],
   { nodes }: Observed,
 ): { readonly name: string } | string {
@@ -112,7 +114,10 @@ function chooseNode(
   const able = servingNodes(nodes).filter(({ hasStorage }) => hasStorage);
   if (able.length === 0)
     return "Waiting for a ready node that has mounted the shared file system. See `cluster-os status`.";
-  const [node] = able
+  const suitable = able.filter(({ report }) => !needsSources || report?.buildsSources === true);
+  if (suitable.length === 0)
+    return "No ready node supports source packages, local packages or constraints yet. Finish the upgrade.";
+  const [node] = suitable
     .filter(({ name }) => !busy.includes(name))
     .toSorted(
       (a, b) =>

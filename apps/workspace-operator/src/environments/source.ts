@@ -22,6 +22,8 @@ export interface Source {
   /** Changes exactly when a new build is needed. */
   readonly key?: string;
   readonly input?: Pick<EnvironmentBuild, "lockKey" | "request" | "image">;
+  /** Whether a node of an earlier release would misread the request. */
+  readonly needsSources?: boolean;
   readonly problem?: string;
   readonly notes: readonly string[];
 }
@@ -53,16 +55,21 @@ export function sourceOf(
   { metadata, spec }: SoftwareEnvironmentObject,
   { defaultChannels }: Settings,
 ): Source {
-  const { file = "", image, cuda, imports = [], revision = 0 } = spec;
+  const { file = "", includes, uploads, image, cuda, imports = [], revision = 0 } = spec;
   if (image) {
     const key = hashOf(metadata.uid, revision, image.id, image.digest);
     const isIgnoring = cuda !== undefined || imports.length > 0;
     const notes = isIgnoring ? ["spec.cuda and spec.imports have no effect on an imported image."] : [];
     return { key, input: { lockKey: key, image }, notes };
   }
-  const read = readEnvironmentFile(file, { defaultChannels });
+  const read = readEnvironmentFile(file, { defaultChannels, includes, uploads });
   if (!read.ok) return { problem: read.message, notes: [] };
-  const lockKey = hashOf(metadata.uid, revision, read.request, cuda);
+  const lockKey = hashOf(metadata.uid, revision, read.written, cuda);
   const request = { version: 1 as const, ...read.request, ...(cuda !== undefined && { cuda }), imports };
-  return { key: hashOf(lockKey, imports), input: { lockKey, request }, notes: read.notes };
+  return {
+    key: hashOf(lockKey, imports),
+    input: { lockKey, request },
+    needsSources: read.needsSources,
+    notes: read.notes,
+  };
 }

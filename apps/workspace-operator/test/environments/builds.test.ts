@@ -18,6 +18,30 @@ describe("builds of software environments", () => {
     expect(model.status.conditions?.map(({ status }) => status).join()).to.equal("True,False,False,False");
   });
 
+  it("keep the key that earlier releases stored, so that an upgrade builds nothing", () => {
+    model.apply({
+      file: "channels: [lab]\ndependencies: [a=1=h_0, appnope, pip: [-i https://x.example, b@https://x.example/b.whl]]",
+    });
+    expect(model.desired.builds[0]?.request?.channels).to.deep.equal(["lab", "conda-forge"]);
+    expect(model.desired.builds[0]?.lockKey).to.equal("f6f6a4b2dff25085");
+  });
+
+  it("wait for an upgraded node if an old one would misread them", () => {
+    model.apply({ file: "a\n-c pins.txt", includes: [{ path: "pins.txt", text: "a<2" }] });
+    expect(model.status.message).to.contain("Finish the upgrade");
+    model.change("b", { report: { images: [], buildsSources: true } });
+    expect(model.desired.builds[0]).to.nested.include({ node: "b", "request.pip.constraints[0]": "a<2" });
+  });
+
+  it("start again when a local package changes", () => {
+    const keys = ["a", "b"].map((digit) => {
+      model.change("a", { report: { images: [], buildsSources: true } });
+      model.apply({ file: ".", uploads: [{ path: ".", fileName: "x.tar.gz", sha256: digit.repeat(64) }] });
+      return model.desired.builds[0]?.lockKey;
+    });
+    expect(keys[0]).not.to.equal(keys[1]);
+  });
+
   it("run one at a time on a node", () => {
     for (const name of ["x", "y", "science"]) model.apply({ file: FILE }, name);
     expect(model.builders).to.deep.equal(["a", "b"]);

@@ -1,4 +1,5 @@
 import { quote, type Entry, type EnvironmentDocument } from "./document.ts";
+import type { EnvironmentRequest } from "./request.ts";
 import { urlProblem } from "./urls.ts";
 
 const CONDA_FORGE = "conda-forge";
@@ -8,13 +9,18 @@ export function isDefaults(channel: string): boolean {
   return /^(defaults|pkgs\/(main|r|free|msys2))$/.test(channel);
 }
 
-/** The listed channels in their order, followed by those that only a `channel::package` names. */
+interface Channels extends Pick<EnvironmentRequest, "channels" | "addedChannels" | "replacementChannel"> {
+  /** The channels without conda's rule, where an empty list counts as conda-forge. */
+  readonly written: string[];
+}
+
+/** The listed channels, then the default ones unless `nodefaults` is listed, then those that only a `channel::package` names. */
 export function readChannels(
   document: EnvironmentDocument,
   listed: readonly Entry[],
   ofPackages: readonly Entry[],
   defaultChannels: readonly string[],
-): string[] {
+): Channels {
   const resolve = (entry: Entry): readonly string[] => {
     const channel = entry.text.replace(/(\/(linux-64|noarch))?\/?$/, "");
     if (channel === "nodefaults") return [];
@@ -27,8 +33,25 @@ export function readChannels(
     if (problem !== undefined) document.refuse(entry, problem);
     return [channel];
   };
-  const channels = listed.flatMap(resolve);
-  return [...new Set([...(channels.length > 0 ? channels : [CONDA_FORGE]), ...ofPackages.flatMap(resolve)])];
+  const [own, named] = [listed.flatMap(resolve), ofPackages.flatMap(resolve)];
+  const defaults = defaultChannels.length > 0 ? defaultChannels : [CONDA_FORGE];
+  const hasNoDefaults = listed.some(({ text }) => text === "nodefaults");
+  const first = own.length > 0 ? own : [CONDA_FORGE];
+  const channels = [...new Set([...(hasNoDefaults ? first : [...own, ...defaults]), ...named])];
+  const added = channels.filter((one) => !own.includes(one) && !named.includes(one));
+  const isExtended = own.length > 0 && added.length > 0;
+  if (isExtended)
+    document.notes.push(
+      `new builds also use the default channel ${added.join(", ")}; list nodefaults to prevent that`,
+    );
+  const wantsDefaults =
+    (!hasNoDefaults && added.length > 0) || [...listed, ...ofPackages].some(({ text }) => isDefaults(text));
+  return {
+    channels,
+    ...(isExtended && { addedChannels: added }),
+    ...(wantsDefaults && defaultChannels.length === 0 && { replacementChannel: CONDA_FORGE }),
+    written: [...new Set([...first, ...named])],
+  };
 }
 
 function channelProblem(channel: string): string | undefined {

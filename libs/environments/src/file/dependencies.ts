@@ -18,12 +18,7 @@ export function readDependencies(document: EnvironmentDocument, list: Field | un
   const found: Dependencies = { conda: [], pip: [], channels: [] };
   const addConda = (node: unknown): void => {
     const entry = document.entry(node);
-    if (entry === undefined) return;
-    const [, channel, spec = entry.text] = /^(\S+)::(.*)$/.exec(entry.text) ?? [];
-    const problem = specProblem(spec);
-    if (problem !== undefined) document.refuse(entry, problem);
-    if (channel !== undefined) found.channels.push({ ...entry, text: channel });
-    found.conda.push(isDefaults(channel ?? "") ? { ...entry, text: spec } : entry);
+    if (entry !== undefined) addSpec(document, found, entry);
   };
   const items = list ? document.items(list) : [];
   for (const item of items) {
@@ -50,11 +45,19 @@ export function readDependencies(document: EnvironmentDocument, list: Field | un
   return found;
 }
 
+export function addSpec(document: EnvironmentDocument, found: Dependencies, entry: Entry): void {
+  const [, channel, spec = entry.text] = /^(\S+)::(.*)$/.exec(entry.text) ?? [];
+  const problem = specProblem(spec);
+  if (problem !== undefined) document.refuse(entry, problem);
+  if (channel !== undefined) found.channels.push({ ...entry, text: channel });
+  // `conda list` gives this build to the packages that pip installed.
+  if (spec.endsWith("=pypi_0")) found.pip.push({ ...entry, text: spec.replace(/=+(.*)=pypi_0$/, "==$1") });
+  else found.conda.push(isDefaults(channel ?? "") ? { ...entry, text: spec } : entry);
+}
+
 function specProblem(spec: string): string | undefined {
   if (spec.includes("://") || /^[./~]|\.(conda|tar\.bz2|whl)$/.test(spec))
     return "a conda package cannot be a file or a URL; write its name here and its channel under `channels:`, or put a wheel's URL under `- pip:`";
-  if (spec.endsWith("=pypi_0"))
-    return `${packageName(spec)} was installed by pip; move it under \`- pip:\` as NAME==VERSION`;
   if (!/^\w[\w.-]*($|[ =<>!~[*])/.test(spec) || /^[\w.-]+ +[a-z-]{2}/i.test(spec))
     return `${quote(spec)} is not a package; write one on each line, such as \`- numpy\` or \`- numpy=2.1\``;
   return undefined;

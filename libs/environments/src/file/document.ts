@@ -1,9 +1,10 @@
 /** The YAML level of an environment.yml: fields and lists with their line numbers. */
 import { describeSyntaxError, plainSpaces, plainText, type ConfigProblem } from "@cluster-os/config";
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, type Document } from "yaml";
+import type { MissingFile } from "./local-files.ts";
 
 export const MAX_ENVIRONMENT_FILE_BYTES = 64 * 1024;
-const MAX_ENTRY_LENGTH = 1024;
+export const MAX_ENTRY_LENGTH = 1024;
 /** The YAML parser is slow on deep nesting. */
 const MAX_BRACKETS = 1000;
 
@@ -11,6 +12,8 @@ const MAX_BRACKETS = 1000;
 export interface Entry {
   readonly text: string;
   readonly line: number;
+  /** The place in the file that `line` includes. */
+  readonly within?: string;
 }
 
 export interface Field extends Entry {
@@ -21,6 +24,7 @@ export interface Field extends Entry {
 export class EnvironmentDocument {
   readonly problems: ConfigProblem[] = [];
   readonly notes: string[] = [];
+  readonly missing: MissingFile[] = [];
   readonly #lines = new LineCounter();
   readonly #document: Document | undefined;
 
@@ -48,8 +52,8 @@ export class EnvironmentDocument {
     return this.#document?.contents;
   }
 
-  refuse({ line }: Pick<Entry, "line">, message: string): void {
-    this.problems.push({ line, message });
+  refuse({ line, within }: Omit<Entry, "text">, message: string): void {
+    this.problems.push({ line, message: within === undefined ? message : `${within}: ${message}` });
   }
 
   /** Undefined if the node is not a mapping. */

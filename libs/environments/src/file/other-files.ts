@@ -8,13 +8,13 @@ const OTHER_FILES: readonly (readonly [RegExp, string])[] = [
   [
     /^(imported_envs|builder_version|git_tag_for_env|external_dependencies|conda_build_configs) *:|^ *- +feedstock *:/,
     "this is an Open-CE build recipe, which lists feedstocks to compile, not packages to install; " +
-      `put the URL of an Open-CE channel under \`channels:\` and ${LIST_PACKAGES} (see docs/examples/open-ce.yaml)`,
+      `put the URL of an Open-CE channel under \`channels:\` and ${LIST_PACKAGES} (see /usr/share/cluster-os/examples/open-ce.yaml)`,
   ],
   [/^apiVersion:/, "this is a Kubernetes manifest, not an environment.yml; use `kubectl apply -f` for it"],
   [/^package:|^\{%/, `this is a conda build recipe, a template or a lock file; ${LIST_PACKAGES}`],
   [
-    /^@EXPLICIT|^# \$ conda create --name/,
-    "this is the output of `conda list`; use the output of `conda env export --from-history`",
+    /^@EXPLICIT/,
+    "this is the output of `conda list --explicit`; use the output of `conda env export --from-history`",
   ],
   [/^\[(project|workspace|build-system|tool\.\S+)\]/, `this is a TOML file; ${LIST_PACKAGES}`],
 ];

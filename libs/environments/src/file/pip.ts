@@ -1,64 +1,121 @@
-/** The `pip:` section, whose entries are the lines of a requirements file. Only wheels can be installed. */
+/** The lines of a `pip:` section or a requirements file, with those of the files that they include. */
+import { posix } from "node:path";
+import { MAX_ENVIRONMENT_LOCAL_FILES, type EnvironmentUpload } from "@cluster-os/api";
 import { quote, type Entry, type EnvironmentDocument } from "./document.ts";
-import type { PipRequest } from "./request.ts";
-import { urlProblem } from "./urls.ts";
+import { readLines, withoutComment, withoutHashes, withUnixLineEnds } from "./lines.ts";
+import { localPath, type LocalFiles } from "./local-files.ts";
+import { otherFileProblem } from "./other-files.ts";
+import { addOption, splitOption, type PipOptions } from "./pip-options.ts";
+import { parseRequirement, type Requirement } from "./requirement.ts";
 
-const USE_VENV =
-  "load the environment and install it in your own `python -m venv --system-site-packages DIRECTORY`";
-const LOCAL = `local files cannot be installed, because only the environment.yml is sent; name a released version, or ${USE_VENV}`;
+const SEND = "put it beside the environment's file, and give that file's path to `cluster-os env` with -f";
 
-/** Options that make no difference when wheels are installed in a new environment. */
-const WITHOUT_EFFECT = /^(-U|--(upgrade|no-cache-dir|prefer-binary|only-binary|no-build-isolation))$/;
+interface Scope {
+  readonly directory: string;
+  readonly isConstraint: boolean;
+}
 
-export function readPip(document: EnvironmentDocument, entries: readonly Entry[]): PipRequest {
-  const pip: PipRequest = { requirements: [], extraIndexUrls: [], findLinks: [], pre: false };
-  for (const entry of entries) {
-    const text = entry.text.replace(/(^| +)#.*/, "");
-    const problem = text === "" ? undefined : addLine(pip, text);
-    if (problem !== undefined) document.refuse(entry, problem);
+/** Its private methods return the problem of a line that cannot be added. */
+export class PipSection {
+  readonly options: PipOptions = { extraIndexUrls: [], findLinks: [], pre: false };
+  readonly requirements: string[] = [];
+  /** The requirements as the file spells them. */
+  readonly written: string[] = [];
+  readonly constraints: string[] = [];
+  readonly uploads: EnvironmentUpload[] = [];
+  hasSourceUrls = false;
+  readonly #frozen: string[] = [];
+  readonly #included = new Set<string>();
+  readonly #document: EnvironmentDocument;
+  readonly #files: LocalFiles;
+  #localPackages = 0;
+
+  constructor(document: EnvironmentDocument, entries: readonly Entry[], files: LocalFiles) {
+    this.#document = document;
+    this.#files = files;
+    this.#addLines(entries, { directory: ".", isConstraint: false });
+    if (this.#frozen.length > 0)
+      document.notes.push(
+        `pip freeze wrote conda's build folders instead of versions, so these are not pinned: ${this.#frozen.join(", ")}`,
+      );
   }
-  return pip;
-}
 
-/** Returns the problem of a line that cannot be added. */
-function addLine(pip: PipRequest, text: string): string | undefined {
-  if (/(^|[ @=])(git|hg|svn|bzr)(\+\w+[:@]|:\/\/)/.test(text))
-    return `packages cannot be installed from a source repository; name a released version or the URL of a wheel, or ${USE_VENV}`;
-  const [, option, value = ""] = /^(--[\w-]*|-\w?)[ =]*(.*)$/.exec(text) ?? [];
-  if (option !== undefined) return addOption(pip, option, value);
-  pip.requirements.push(text);
-  return requirementProblem(text);
-}
+  #addLines(entries: readonly Entry[], scope: Scope): void {
+    for (const entry of entries) {
+      const text = withoutHashes(this.#document, withoutComment(entry.text));
+      const problem = text === "" ? undefined : this.#addLine({ ...entry, text }, scope);
+      if (problem !== undefined) this.#document.refuse(entry, problem);
+    }
+  }
 
-function addOption(pip: PipRequest, option: string, value: string): string | undefined {
-  if (/^(-e|--editable)$/.test(option)) return LOCAL;
-  if (/^(-r|-c|--requirement|--constraint)$/.test(option))
-    return `${option} names another file, but only the environment.yml is sent; paste that file's lines under \`- pip:\``;
-  const isFlag = option === "--pre" || WITHOUT_EFFECT.test(option);
-  if (value.includes(" ") || (isFlag && option !== "--only-binary" && value !== ""))
-    return `put ${option} on a line of its own`;
-  pip.pre ||= option === "--pre";
-  if (isFlag) return undefined;
-  if (/^(-i|--index-url)$/.test(option)) pip.indexUrl = value;
-  else if (option === "--extra-index-url") pip.extraIndexUrls.push(value);
-  else if (/^(-f|--find-links)$/.test(option)) pip.findLinks.push(value);
-  else
-    return `the pip option ${quote(option)} is not supported; remove it (supported: --index-url, --extra-index-url, --find-links, --pre)`;
-  return urlProblem(value);
-}
+  #addLine(entry: Entry, scope: Scope): string | undefined {
+    const { option, value } = splitOption(entry.text);
+    if (!/^(|-[erc]|--(editable|requirement|constraint))$/.test(option))
+      return entry.text
+        .split(/ +(?=-)/)
+        .map((text) => addOption(this.options, text, this.#document.notes))
+        .find((problem) => problem !== undefined);
+    if (value === "") return `write a path after ${option}`;
+    if (!/^-+[rc]/.test(option)) return this.#addRequirement(value, option !== "", scope);
+    if (/^(?!file:).*:\/\//.test(value))
+      return `${option} cannot read a URL; download the file, and write its path`;
+    return this.#include(entry, localPath(value, scope.directory), /^-+c/.test(option));
+  }
 
-function requirementProblem(text: string): string | undefined {
-  if (/ --?[a-z]/.test(text))
-    return "a package is followed by an option; remove it, or put it on a line of its own";
-  const [requirement = ""] = text.split(";");
-  const [url] = /\b(?!file:)[a-z]+:\/\/\S+/.exec(requirement) ?? [];
-  if (url !== undefined) {
-    const isWheel = /\.whl($|[?#])/.test(url);
-    return (
-      urlProblem(url) ?? (isWheel ? undefined : `this URL is not a wheel; use a .whl file, or ${USE_VENV}`)
+  #include({ line }: Entry, path: string, isConstraint: boolean): string | undefined {
+    const key = `${isConstraint} ${path}`;
+    if (this.#included.has(key)) return undefined;
+    if (this.#included.add(key).size > MAX_ENVIRONMENT_LOCAL_FILES)
+      return `more than ${MAX_ENVIRONMENT_LOCAL_FILES} files are included; merge some`;
+    const file = this.#files.includes?.find((one) => one.path === path);
+    if (file === undefined) {
+      this.#document.missing.push({ path, kind: "include" });
+      return `${quote(path)} was not found; ${SEND}`;
+    }
+    const text = withUnixLineEnds(file.text);
+    const other = otherFileProblem(text);
+    if (other) return `${path}: ${other.message}`;
+    const entries = readLines(this.#document, text, (inner) => ({ line, within: `${path}, line ${inner}` }));
+    this.#addLines(entries, { directory: posix.dirname(path), isConstraint });
+    return undefined;
+  }
+
+  #addRequirement(text: string, isEditable: boolean, { isConstraint }: Scope): string | undefined {
+    const requirement = parseRequirement(text, isEditable);
+    if (requirement.kind === "problem") return requirement.message;
+    if (isConstraint) {
+      if (requirement.kind !== "index")
+        return "a constraint can only limit versions; move this line to the requirements";
+      // pip refuses the extras that pip-compile writes.
+      this.constraints.push(text.replace(/\[.*?\]/, ""));
+      return undefined;
+    }
+    this.written.push(text);
+    if (requirement.kind === "local") return this.#addLocal(requirement, isEditable);
+    if (requirement.kind === "frozen") this.#frozen.push(requirement.text);
+    this.hasSourceUrls ||= requirement.kind === "source";
+    this.requirements.push(requirement.text);
+    return undefined;
+  }
+
+  #addLocal(
+    { path, textFor }: Extract<Requirement, { kind: "local" }>,
+    isEditable: boolean,
+  ): string | undefined {
+    if (++this.#localPackages > MAX_ENVIRONMENT_LOCAL_FILES)
+      return `there are more than ${MAX_ENVIRONMENT_LOCAL_FILES} local packages; put them on a web server, and use --find-links`;
+    const upload = this.#files.uploads?.find((one) => one.path === path);
+    if (upload) {
+      const { sha256, fileName } = upload;
+      this.uploads.push({ sha256, fileName });
+      this.requirements.push(textFor(`upload:///${sha256}/${fileName}`));
+    } else this.#document.missing.push({ path, kind: "package" });
+    const absent = `no wheel, source archive, or folder with a pyproject.toml or setup.py was found at ${quote(path)}`;
+    if (!isEditable) return upload ? undefined : `${absent}; ${SEND}`;
+    const result = upload ? `${quote(path)} is installed as a copy` : `${absent}, so it is skipped`;
+    this.#document.notes.push(
+      `${result}; to work on it, load the environment and run \`pip install -e .\` in its folder`,
     );
+    return undefined;
   }
-  if (/^[.~]|[/\\@]|\.(whl|zip|tar\.gz) *$/.test(requirement)) return LOCAL;
-  if (/^[a-z0-9][\w.-]* *(\[[\w., -]*\] *)?($|[(<>]|[=!~]=)/i.test(requirement)) return undefined;
-  return `${quote(text)} is not a pip requirement; write NAME or NAME==VERSION, with two equals signs`;
 }

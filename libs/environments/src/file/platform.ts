@@ -1,34 +1,68 @@
-/** Recognizes `conda env export` from macOS and Windows. Its pins cannot be solved for Linux, and are never loosened. */
-import { packageName, type Dependencies } from "./dependencies.ts";
-import type { Entry, EnvironmentDocument } from "./document.ts";
+/** Adapts a file from macOS, Windows or another processor to the nodes. Versions are never loosened. */
+import { packageName } from "./dependencies.ts";
 
-const WINDOWS = /^(vc|vc14_runtime|vs20\d\d_runtime|ucrt|pywin32|pypiwin32|pywinpty|winpty|m2w64-.*)$/;
-const MACOS = /^(pyobjc(-.*)?|python\.app|tensorflow-(macos|metal))$/;
-/** These exist for Linux too, so they only count in a full export. */
-const USUALLY_MACOS = /^(libcxx|appnope)$/;
-const LINUX = /^(_libgcc_mutex|libgcc(-ng)?|ld_impl_linux-64)$/;
-const OTHER_PROCESSOR = /^ld_impl_linux-(aarch64|ppc64le|s390x)$/;
+export interface Packages {
+  readonly conda: readonly string[];
+  readonly pip: readonly string[];
+}
 
-export function checkPlatform(document: EnvironmentDocument, { conda, pip }: Dependencies): void {
-  const find = (entries: readonly Entry[], names: RegExp): Entry | undefined =>
-    entries.find(({ text }) => names.test(packageName(text)));
+/** Matches whole names, in which "-" also stands for "_". */
+function names(...patterns: readonly string[]): RegExp {
+  return new RegExp(`^(${patterns.join("|").replaceAll("-", "[-_]")})$`);
+}
+
+const WINDOWS = names(
+  "vc|vc\\d+-runtime|vcomp\\d+|vs20\\d\\d-runtime|vswhere|ucrt|icc-rt|libwinpthread|m2(w64)?-.*|msys2-.*|.*-win-64",
+  "pywin32|pypiwin32|pywinpty|winpty|wincertstore|windows-curses|twisted-iocpsupport|(console|powershell)-shortcut",
+);
+const MACOS = names("pyobjc(-.*)?|python\\.app|appscript|tensorflow-(metal|deps)|.*-osx-(64|arm64)");
+const OTHER_PROCESSOR = names(".*-linux-(aarch64|ppc64le|s390x)");
+/** These exist for Linux too, so they only count in an export. */
+const USUALLY_MACOS = names("libcxx|appnope");
+const LINUX = names("-libgcc-mutex|libgcc(-ng)?|ld-impl-linux-64");
+/** An export has these because other packages need them there. On Linux they are absent, or have other versions. */
+const SUPPORT = names(
+  "libcxx(abi|-devel)?|libgfortran\\d*|libgcc|libgomp|(llvm|intel)-openmp|-openmp-mutex|libintl(-devel)?|numpy-base",
+  "appnope|cctools|ld64|tapi|sigtool|win-inet-pton|win32-setctime|pyreadline3?|comtypes|khronos-opencl-icd-loader",
+);
+/** NAME=VERSION=BUILD. A build with a wildcard selects a variant on any platform. */
+const WITH_BUILD = /^((?:\S+::)?[\w.-]+(?:==?| )[\w.!+]+)[= ][\w.+]+$/;
+const RENAMED = /^tensorflow[-_](macos|intel)(?![\w-])/i;
+
+/** `text` is the whole file. What is changed is added to `notes`. */
+export function forLinux(packages: Packages, text: string, notes: string[]): Packages {
+  const origin = originOfExport(packages.conda, text);
+  const foreign = [WINDOWS, MACOS, OTHER_PROCESSOR, ...(origin === undefined ? [] : [SUPPORT])];
   // pip evaluates markers such as `; sys_platform == "win32"` itself.
-  const all = [...conda, ...pip.filter(({ text }) => !text.includes(";"))];
-  const isExport = conda.some(({ text }) => /^[\w.-]+=[\w.]+=\w+$|^(ncurses|ca-certificates)=/.test(text));
-  const pins = isExport && !find(conda, LINUX) ? conda.filter(({ text }) => text.includes("=")) : [];
-  const signs = {
-    Windows: find(all, WINDOWS),
-    macOS: find(pins, USUALLY_MACOS) ?? find(all, MACOS),
-    "another processor": find(conda, OTHER_PROCESSOR),
-  };
-  for (const [platform, entry] of Object.entries(signs)) {
-    if (entry === undefined) continue;
-    const advice = isExport
-      ? "export it again with `conda env export --from-history`, and add the `pip:` packages that you need"
-      : "remove this line, or export the file again with `conda env export --from-history`";
-    document.refuse(
-      entry,
-      `${packageName(entry.text)} shows that the file was written for ${platform}, but the nodes run Linux on x86-64; ${advice}`,
+  const isDropped = (spec: string): boolean =>
+    !spec.includes(";") &&
+    (foreign.some((one) => one.test(packageName(spec))) || /^pkg[-_]resources==0\.0\.0$/.test(spec));
+  const dropped = [...packages.conda, ...packages.pip].filter(isDropped).map(packageName);
+  if (dropped.length > 0)
+    notes.unshift(`dropped the packages that belong to another system: ${dropped.join(", ")}`);
+  const conda = packages.conda.filter((spec) => !isDropped(spec));
+  if (origin !== undefined && conda.some((spec) => WITH_BUILD.test(spec)))
+    notes.unshift(
+      `dropped the build strings, because the file was exported on ${origin}; the versions are kept`,
     );
-  }
+  const pip = packages.pip
+    .filter((spec) => !isDropped(spec))
+    .map((spec) => {
+      if (spec.includes(";") || !RENAMED.test(spec)) return spec;
+      notes.unshift(`tensorflow is used in place of ${packageName(spec)}`);
+      return spec.replace(RENAMED, "tensorflow");
+    });
+  return { conda: origin === undefined ? conda : conda.map((spec) => spec.replace(WITH_BUILD, "$1")), pip };
+}
+
+function originOfExport(conda: readonly string[], text: string): string | undefined {
+  const has = (pattern: RegExp): boolean => conda.some((spec) => pattern.test(packageName(spec)));
+  const isExport = conda.some((spec) => WITH_BUILD.test(spec) || /^(ncurses|ca-certificates)=/.test(spec));
+  if (!isExport || has(/^ld_impl_linux-64$/)) return undefined;
+  if (has(WINDOWS)) return "Windows";
+  if (has(OTHER_PROCESSOR)) return "another processor";
+  // Recent exports from macOS have libgcc too.
+  if (has(MACOS) || /^(prefix: +\/(Users|opt\/homebrew)\/|# platform: osx)/m.test(text)) return "macOS";
+  if (has(USUALLY_MACOS) && !has(/^(_libgcc_mutex|libgcc-ng)$/)) return "macOS";
+  return !has(LINUX) && /^(prefix: +[a-z]:\\|# platform: win)/im.test(text) ? "Windows" : undefined;
 }

@@ -1,81 +1,102 @@
-import { nearest, type ConfigProblem } from "@cluster-os/config";
+import type { ConfigProblem } from "@cluster-os/config";
 import { readChannels } from "./channels.ts";
-import { packageName, readDependencies } from "./dependencies.ts";
-import { EnvironmentDocument, MAX_ENVIRONMENT_FILE_BYTES, quote, type Field } from "./document.ts";
+import { packageName } from "./dependencies.ts";
+import { EnvironmentDocument, MAX_ENVIRONMENT_FILE_BYTES } from "./document.ts";
+import { formatOf, withUnixLineEnds } from "./lines.ts";
+import type { LocalFiles, MissingFile } from "./local-files.ts";
 import { otherFileProblem } from "./other-files.ts";
-import { readPip } from "./pip.ts";
-import { checkPlatform } from "./platform.ts";
+import { PipSection } from "./pip.ts";
+import { forLinux } from "./platform.ts";
 import type { EnvironmentRequest } from "./request.ts";
-import { readVariables } from "./variables.ts";
+import { sectionsOfList, sectionsOfYaml, type Sections } from "./sections.ts";
 
-const SECTIONS = ["name", "prefix", "channels", "dependencies", "variables"];
 const MAX_MESSAGES = 10;
+const MAX_NOTES = 64;
 const NO_PACKAGES =
-  "the file lists no packages; write `dependencies:` and below it lines such as `- python=3.12`. " +
-  "The lines of a requirements.txt belong under `- pip:` in that list";
+  "the file lists no packages for Linux; write `dependencies:` and below it lines such as `- python=3.12`";
+const TOO_LARGE =
+  `the file, with those that it includes, is larger than the limit of ${MAX_ENVIRONMENT_FILE_BYTES / 1024} KiB; ` +
+  "check that it is the right file, and export requirements without hashes";
 
-export interface EnvironmentFileOptions {
+export interface EnvironmentFileOptions extends LocalFiles {
   /** What the channel `defaults` stands for. Default: conda-forge, with a note. */
   readonly defaultChannels?: readonly string[] | undefined;
 }
 
-export type EnvironmentFileReading =
-  | { readonly ok: true; readonly request: EnvironmentRequest; readonly notes: string[] }
-  | { readonly ok: false; readonly problems: ConfigProblem[]; readonly message: string };
+interface Content {
+  readonly request: EnvironmentRequest;
+  /**
+   * The request before anything is added or dropped. Clusters store a hash of its JSON and build again when that changes, so
+   * a file must give the same JSON in every release.
+   */
+  readonly written: EnvironmentRequest;
+  /** Whether only a node that reports `buildsSources` understands the request. */
+  readonly needsSources: boolean;
+}
 
-/** Reads the text of an environment.yml; `decodeConfigFile` gets it from the bytes. Never throws. */
+export type EnvironmentFileReading = { readonly missing: readonly MissingFile[] } & (
+  | ({ readonly ok: true; readonly notes: string[] } & Content)
+  | { readonly ok: false; readonly problems: ConfigProblem[]; readonly message: string }
+);
+
+/** Reads the text of an environment.yml or a requirements.txt; `decodeConfigFile` gets it from the bytes. Never throws. */
 export function readEnvironmentFile(
   text: string,
-  { defaultChannels = [] }: EnvironmentFileOptions = {},
+  options: EnvironmentFileOptions = {},
 ): EnvironmentFileReading {
-  if (Buffer.byteLength(text) > MAX_ENVIRONMENT_FILE_BYTES) {
-    const message = `the file is larger than the limit of ${MAX_ENVIRONMENT_FILE_BYTES / 1024} KiB; check that it is the right file`;
-    return refusal([{ message }]);
-  }
-  const source = text.replace(/^\uFEFF/, "").replaceAll(/\r{0,2}\n|\r/g, "\n");
+  const included = (options.includes ?? []).map((file) => file.text).join("");
+  if (Buffer.byteLength(text + included) > MAX_ENVIRONMENT_FILE_BYTES)
+    return refusal([{ message: TOO_LARGE }]);
+  const source = withUnixLineEnds(text);
   const other = otherFileProblem(source);
   if (other) return refusal([other]);
-  const document = new EnvironmentDocument(source);
-  if (document.problems.length > 0) return refusal(document.problems);
-  const request = readRequest(document, defaultChannels);
-  if (document.problems.length > 0) return refusal(document.problems);
-  if (request.dependencies.length === 0) return refusal([{ line: 1, message: NO_PACKAGES }]);
-  return { ok: true, request, notes: [...new Set(document.notes)].slice(0, MAX_MESSAGES) };
+  const format = formatOf(source);
+  const document = new EnvironmentDocument(format === "yaml" ? source : "");
+  const { problems, notes, missing } = document;
+  if (problems.length > 0) return refusal(problems);
+  const sections = format === "yaml" ? sectionsOfYaml(document) : sectionsOfList(document, source, format);
+  const content = contentOf(document, sections, source, options);
+  if (problems.length > 0) return refusal(problems, missing);
+  if (content.request.dependencies.length === 0) return refusal([{ line: 1, message: NO_PACKAGES }]);
+  return { ok: true, ...content, missing, notes: [...new Set(notes)].slice(0, MAX_NOTES) };
 }
 
-function readRequest(document: EnvironmentDocument, defaultChannels: readonly string[]): EnvironmentRequest {
-  const fields = document.fields(document.root) ?? [];
-  const section = (name: string): Field | undefined => fields.find(({ text }) => text === name);
-  for (const field of fields) if (!SECTIONS.includes(field.text)) checkUnknownSection(document, field);
-  const found = readDependencies(document, section("dependencies"));
-  checkPlatform(document, found);
-  const pip = readPip(document, found.pip);
-  const dependencies = [...new Set(found.conda.map(({ text }) => text))];
-  if (pip.requirements.length > 0 && !dependencies.map(packageName).includes("pip")) dependencies.push("pip");
-  const listed = section("channels");
-  const channels = readChannels(
-    document,
-    listed ? document.entries(listed) : [],
-    found.channels,
-    defaultChannels,
-  );
-  return { channels, dependencies, pip, variables: readVariables(document, section("variables")) };
+function contentOf(
+  document: EnvironmentDocument,
+  { dependencies, channels: listed, variables }: Sections,
+  source: string,
+  { defaultChannels = [], ...files }: EnvironmentFileOptions,
+): Content {
+  const pip = new PipSection(document, dependencies.pip, files);
+  const conda = [...new Set(dependencies.conda.map(({ text }) => text))];
+  if (pip.written.length > 0 && !conda.map(packageName).includes("pip")) conda.push("pip");
+  const { written, ...channels } = readChannels(document, listed, dependencies.channels, defaultChannels);
+  const linux = forLinux({ conda, pip: pip.requirements }, source, document.notes);
+  const { constraints, uploads } = pip;
+  const rest = (
+    specs: readonly string[],
+    requirements: readonly string[],
+  ): Omit<EnvironmentRequest, "channels"> => ({
+    dependencies: [...specs],
+    pip: { requirements: [...requirements], ...pip.options, ...(constraints.length > 0 && { constraints }) },
+    variables,
+    ...(uploads.length > 0 && { uploads }),
+  });
+  return {
+    request: { ...channels, ...rest(linux.conda, linux.pip) },
+    written: { channels: written, ...rest(conda, pip.written) },
+    needsSources: pip.hasSourceUrls || constraints.length > 0 || uploads.length > 0,
+  };
 }
 
-/** conda ignores unknown sections. One that is probably a mistake is rejected, because its content would be lost. */
-function checkUnknownSection(document: EnvironmentDocument, field: Field): void {
-  const meant = nearest(field.text, SECTIONS);
-  if (field.text === "pip")
-    document.refuse(field, "`pip:` belongs in the list of `dependencies:`; write it there as `- pip:`");
-  else if (meant === undefined) document.notes.push(`the section ${quote(field.text)} is ignored`);
-  else document.refuse(field, `unknown section ${quote(field.text)}; did you mean "${meant}"?`);
-}
-
-function refusal(all: readonly ConfigProblem[]): EnvironmentFileReading {
+function refusal(
+  all: readonly ConfigProblem[],
+  missing: readonly MissingFile[] = [],
+): EnvironmentFileReading {
   const problems = all.toSorted((left, right) => (left.line ?? 0) - (right.line ?? 0)).slice(0, MAX_MESSAGES);
   const lines = problems.map(({ line, message }) =>
     line === undefined ? message : `line ${line}: ${message}`,
   );
   if (all.length > problems.length) lines.push("there are more problems; fix these first");
-  return { ok: false, problems, message: lines.join("\n") };
+  return { ok: false, missing, problems, message: lines.join("\n") };
 }

@@ -1,7 +1,7 @@
 import { decodeConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
 import fc from "fast-check";
-import { readEnvironmentFile, type EnvironmentFileOptions } from "../../src/index.ts";
+import { conda, pip, read, refusal } from "./support.ts";
 
 const FILE = `name: lab
 channels:
@@ -20,21 +20,8 @@ variables:
 prefix: C:\\Users\\ada\\envs\\lab
 `;
 
-const conda = (...specs: string[]) => `dependencies:\n${specs.map((spec) => `  - ${spec}\n`).join("")}`;
-const pip = (...lines: string[]) => conda("pip:") + lines.map((line) => `    - ${line}\n`).join("");
 const channel = (name: string) => `channels:\n  - ${name}\n${conda("python")}`;
 const variable = (line: string) => `variables:\n  ${line}\n${conda("python")}`;
-
-function read(text: string, options?: EnvironmentFileOptions) {
-  const reading = readEnvironmentFile(text, options);
-  if (!reading.ok) expect.fail(reading.message);
-  return { ...reading.request, notes: reading.notes };
-}
-
-function refusal(text: string): string {
-  const reading = readEnvironmentFile(text);
-  return reading.ok ? "accepted" : reading.message;
-}
 
 describe("environment.yml", () => {
   it("keeps the order of channels, and the text of specs and variables", () => {
@@ -103,25 +90,22 @@ describe("environment.yml", () => {
   });
 
   for (const [text, expected] of [
-    [conda("python=3.9=h1_0", "vc=14.2=h2_1"), /^line 3: .*Windows.*--from-history/],
-    [conda("libcxx=14.0.6=h9_0"), /^line 2: .*macOS.*--from-history/],
-    [conda("appnope=0.1.2", "ncurses=6.4"), /^line 2: .*macOS/],
-    [conda("tqdm=4.1=pypi_0"), /^line 2: .*move it under/],
     [conda("numpy scipy"), /^line 2: .*one on each line/],
     [conda("numpy: 2.1"), /^line 2: .*NAME=VERSION/],
     [conda("pip\n    - tqdm"), /^line 2: .*with a colon/],
     [conda("pip:", "tqdm"), /^line 2: .*indent/],
     [conda("a") + conda("b"), /^line 3: .*already on line 1/],
     [`${conda("a")}pip: [b]`, /^line 3: .*belongs in/],
-    [pip("git+https://secret@example.org/x.git"), /^line 3: .*source repository.*venv/],
-    [pip("-e git+https://example.org/x.git#egg=x"), /^line 3: .*source repository/],
-    [pip("-e ."), /^line 3: local.*--system-site-packages/],
-    [pip("submodules/knn"), /^line 3: local/],
-    [pip("x @ file:///build/x"), /^line 3: local/],
-    [pip("-r requirements.txt"), /^line 3: .*paste/],
-    [pip("https://example.org/x.zip"), /^line 3: .*not a wheel/],
+    [pip("git+https://secret@example.org/x.git"), /^line 3: .*credentials/],
+    [pip("-e git+ssh://git@example.org/x.git#egg=x"), /^line 3: only public Git/],
+    [pip("git@example.org:x.git"), /^line 3: only public Git/],
+    [pip("https://example.org/x.git"), /^line 3: .*write git\+/],
+    [pip("submodules/knn"), /^line 3: no wheel.*with -f/],
+    [pip("x @ file:///build/x"), /^line 3: no wheel/],
+    [pip("-r requirements.txt"), /^line 3: .*not found/],
+    [pip("-r https://secret@example.org/x.txt"), /^line 3: .*download/],
     [pip("tqdm=4"), /^line 3: .*two equals/],
-    [pip("--no-binary :all"), /^line 3: .*not supported/],
+    [pip("--no-deps"), /^line 3: .*not supported/],
     [pip("--pre torch"), /^line 3: .*line of its own/],
     [pip("torch -i https://example.org"), /^line 3: .*line of its own/],
     [pip('"a\\n--no-deps"'), /^line 3: .*line break/],
@@ -135,11 +119,10 @@ describe("environment.yml", () => {
     ["{% if cuda %}\npackages:\n  - feedstock : pytorch\n{% endif %}", /^line 3: .*Open-CE build recipe/],
     ["variables:\n\tA: 1\n  B: 2", /^line 2: .*tabs/],
     ["apiVersion: v1", /kubectl apply/],
-    ["numpy==2.1\ntqdm", /requirements\.txt/],
     ["", /no packages/],
     ["dependancies: [a]", /did you mean "dependencies"/],
     ["name: a\ndependencies: [a,\n", /^line 2: .*bracket/],
-    ["[".repeat(60_000), /nested too deeply/],
+    [`a: ${"[".repeat(60_000)}`, /nested too deeply/],
     ["- ".repeat(30_000), /nested too deeply/],
     ["#".repeat(70_000), /64 KiB/],
   ] as const) {

@@ -1,6 +1,6 @@
 /** `env build`: runs environment-builder on this computer and packs its output. */
 import { existsSync } from "node:fs";
-import { mkdtemp, rename, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import {
   EnvironmentBuildEvent,
@@ -15,13 +15,16 @@ import { findRepository } from "../../drivers/repository.ts";
 import { parseJson } from "../../json.ts";
 import { printer } from "../../output/printer.ts";
 import { readBundle, writeBundle } from "./bundle.ts";
-import { loadEnvironmentFile, NAME, OUTPUT, parseCuda, parseName, SOURCE, TEXT } from "./input.ts";
+import { loadEnvironmentFile } from "./file.ts";
+import { NAME, OUTPUT, parseCuda, parseName, SOURCE, TEXT } from "./input.ts";
+import type { LocalPackage } from "./local-package.ts";
 import { withStages } from "./progress.ts";
 
 interface Build {
   readonly name: string;
   readonly path: string;
   readonly request: EnvironmentBuildRequest;
+  readonly packages: readonly LocalPackage[];
   readonly lock: string | undefined;
   readonly report: (stage: string, message: string) => void;
 }
@@ -38,7 +41,9 @@ export async function build(args: readonly string[], context: Context): Promise<
   const path = (await stat(to).catch(() => undefined))?.isDirectory() ? join(to, `${name}.bundle`) : to;
   for (const note of file.notes) context.stderr.write(`note: ${note}\n`);
   const request = { version: 1, ...file.request, cuda } as const;
-  const manifest = await withStages(context, (report) => buildBundle({ name, path, request, lock, report }));
+  const manifest = await withStages(context, (report) =>
+    buildBundle({ name, path, request, packages: file.packages, lock, report }),
+  );
   print(
     { name, path, ...manifest },
     `Wrote ${path}: version ${manifest.id}, ${storageSizeText(manifest.sizeBytes)}\n` +
@@ -80,12 +85,14 @@ async function buildBundle(build: Build): Promise<EnvironmentManifest> {
 
 /** Returns the output directory. */
 async function runBuilder(
-  { name, request, lock, report }: Build,
+  { name, request, packages, lock, report }: Build,
   directory: string,
   cancelSignal: AbortSignal,
 ): Promise<string> {
   const [requestPath, out] = [join(directory, "request.json"), join(directory, "out")];
   await writeFile(requestPath, JSON.stringify(request));
+  await mkdir(join(directory, "uploads"));
+  for (const one of packages) await writeFile(join(directory, "uploads", one.sha256), one.open());
   const args = ["build", "--request", requestPath, "--work", join(directory, "work"), "--out", out];
   if (lock !== undefined) args.push("--lock", resolve(lock));
   const builder = execa(findBuilder(), args, { reject: false, stdin: "ignore", cancelSignal });

@@ -6,7 +6,8 @@ import { viewOf } from "../../environments/view.ts";
 import { printer } from "../../output/printer.ts";
 import { EnvironmentApi, type Spec } from "./api.ts";
 import { readBundle } from "./bundle.ts";
-import { FLAG, loadEnvironmentFile, NAME, OUTPUT, parseCuda, parseName, SOURCE, TEXT } from "./input.ts";
+import { changesOnlyChannels, hasSameFiles, loadEnvironmentFile, type EnvironmentFile } from "./file.ts";
+import { FLAG, NAME, OUTPUT, parseCuda, parseName, SOURCE, TEXT } from "./input.ts";
 import { reporter } from "./inspect.ts";
 import { withStages } from "./progress.ts";
 import { ImageStore } from "./store.ts";
@@ -18,16 +19,17 @@ export async function create(args: readonly string[], context: Context): Promise
   const { values, positionals } = parseWords(args, { ...RESULT, ...KERNEL, ...SOURCE }, NAME);
   const report = reporter(values.output, !values["no-wait"], context);
   const name = parseName(positionals[0]);
-  const spec = { ...specOf(values), ...(await fileSpec(values.file, context)) };
+  const settings = specOf(values);
+  const file = await loadEnvironmentFile(values.file, context);
   const api = await EnvironmentApi.open(context);
   const live = await api.find(name);
   await api.checkCanBuild(live);
   // The command can be repeated after an interruption, and with a corrected file after a failure.
-  if (live && live.spec.file !== spec.file && !hasOnlyFailed(live))
+  if (live && !hasSameFiles(live.spec, file.spec) && !hasOnlyFailed(live))
     throw new CommandError(`the environment ${name} already exists`, {
       hint: `${context.program} env update ${name} -f ${values.file}`,
     });
-  await (live ? api.change(name, { ...spec, ...retryOf(live) }) : api.create(name, spec));
+  await save(api, { name, live, spec: { ...settings, ...file.spec }, file }, context);
   await report(api, name);
 }
 
@@ -35,10 +37,9 @@ export async function update(args: readonly string[], context: Context): Promise
   const { values, positionals } = parseWords(args, { ...RESULT, ...KERNEL, ...SOURCE }, NAME);
   const report = reporter(values.output, !values["no-wait"], context);
   const [name = ""] = positionals;
-  const spec = {
-    ...specOf(values),
-    ...(values.file !== undefined && (await fileSpec(values.file, context))),
-  };
+  const settings = specOf(values);
+  const file = values.file === undefined ? undefined : await loadEnvironmentFile(values.file, context);
+  const spec: Spec = { ...settings, ...file?.spec };
   const api = await EnvironmentApi.open(context);
   const live = await api.get(name);
   await api.checkCanBuild(live);
@@ -47,7 +48,8 @@ export async function update(args: readonly string[], context: Context): Promise
     throw new CommandError(`${name} was imported, so the cluster has no file to solve`, {
       hint: `add -f FILE, or run \`${context.program} env import FILE --replace\``,
     });
-  await api.change(name, isRefresh ? nextRevision(live) : { ...spec, ...retryOf(live) });
+  const isForced = isRefresh || (file !== undefined && changesOnlyChannels(live.spec, file.spec));
+  await save(api, { name, live, spec: { ...spec, ...(isForced && nextRevision(live)) }, file }, context);
   await report(api, name);
 }
 
@@ -85,8 +87,15 @@ export async function importBundle(args: readonly string[], context: Context): P
       });
     stage("Copying", `${storageSizeText(bundle.manifest.sizeBytes)} to the shared file system`);
     const image = await new ImageStore(api.server, context.program).add(bundle);
-    const spec = { ...settings, image, file: undefined, cuda: undefined };
-    await (live ? api.change(name, { ...spec, ...retryOf(live) }) : api.create(name, spec));
+    const spec = {
+      ...settings,
+      image,
+      file: undefined,
+      includes: undefined,
+      uploads: undefined,
+      cuda: undefined,
+    };
+    await save(api, { name, live, spec }, context);
     await report(api, name);
   });
 }
@@ -96,10 +105,11 @@ export async function remove(args: readonly string[], context: Context): Promise
   const print = printer(values.output, context);
   const [name = ""] = positionals;
   const api = await EnvironmentApi.open(context);
-  const view = viewOf(await api.get(name));
+  const live = await api.get(name);
   await api.remove(name);
+  await new ImageStore(api.server, context.program).removeUploads(name, live.spec.uploads ?? []);
   const message = `${name} is removed as soon as no job, pod or volume claim can use it`;
-  print({ ...view, stage: "Deleting", message }, message);
+  print({ ...viewOf(live), stage: "Deleting", message }, message);
 }
 
 /** The fields for the flags that were given. */
@@ -115,8 +125,26 @@ function specOf(flags: {
   };
 }
 
-async function fileSpec(path: string | undefined, context: Context): Promise<Spec> {
-  return { file: (await loadEnvironmentFile(path, context)).text, image: undefined };
+interface Change {
+  readonly name: string;
+  readonly live: SoftwareEnvironmentObject | undefined;
+  readonly spec: Spec;
+  readonly file?: EnvironmentFile | undefined;
+}
+
+/** The store has a local package for as long as the spec names it. */
+async function save(
+  api: EnvironmentApi,
+  { name, live, spec, file }: Change,
+  context: Context,
+): Promise<void> {
+  const store = new ImageStore(api.server, context.program);
+  await store.addUploads(name, file?.packages ?? []);
+  if (!live) return api.create(name, spec);
+  await api.change(name, { ...spec, ...retryOf(live) });
+  const { uploads: kept } = { ...live.spec, ...spec };
+  const unused = live.spec.uploads?.filter(({ sha256 }) => !kept?.some((one) => one.sha256 === sha256));
+  await store.removeUploads(name, unused ?? []);
 }
 
 function hasFailed(live: SoftwareEnvironmentObject): boolean {

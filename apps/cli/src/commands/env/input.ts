@@ -1,8 +1,6 @@
-/** The arguments and the file that the subcommands share. They are checked before the cluster is contacted. */
+/** The arguments that the subcommands share. They are checked before the cluster is contacted. */
 import { ENVIRONMENT_NAME, ENVIRONMENT_NAME_RULE, SoftwareEnvironmentSpec } from "@cluster-os/api";
-import { decodeConfigFile, MAX_CONFIG_FILE_BYTES } from "@cluster-os/config";
-import { readEnvironmentFile, type EnvironmentRequest } from "@cluster-os/environments";
-import { CommandError, UsageError, type Context } from "../../command.ts";
+import { UsageError } from "../../command.ts";
 
 export const NAME = { names: ["NAME"] };
 export const FLAG = { type: "boolean" } as const;
@@ -19,21 +17,4 @@ export function parseCuda(cuda: string | undefined): string | undefined {
   if (cuda === "none") return undefined;
   if (SoftwareEnvironmentSpec.shape.cuda.safeParse(cuda).success) return cuda;
   throw new UsageError("--cuda must be a version such as 12.4, or none");
-}
-
-export async function loadEnvironmentFile(
-  path: string | undefined,
-  { readFile }: Context,
-): Promise<{
-  readonly text: string;
-  readonly request: EnvironmentRequest;
-  readonly notes: readonly string[];
-}> {
-  if (path === undefined) throw new UsageError("-f FILE is missing: name an environment.yml");
-  const text = decodeConfigFile(await readFile(path, MAX_CONFIG_FILE_BYTES + 1));
-  const reading = readEnvironmentFile(text);
-  if (reading.ok) return { ...reading, text: text.replaceAll(/\r+\n/g, "\n") };
-  throw new CommandError(
-    `${path === "-" ? "the input" : path} cannot be used:\n${reading.message.replaceAll(/^/gm, "  ")}`,
-  );
 }

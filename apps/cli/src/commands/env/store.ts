@@ -4,6 +4,7 @@ import {
   EnvironmentManifest,
   ENVIRONMENTS_STORE_DIRECTORY,
   environmentStorePath,
+  environmentUploadsPath,
   STORAGE_MOUNT_POINT,
 } from "@cluster-os/api";
 import { CommandError } from "../../command.ts";
@@ -11,12 +12,13 @@ import { parseJson } from "../../json.ts";
 import { outputOf } from "../../program-output.ts";
 import type { Machine } from "../../machines.ts";
 import type { Bundle } from "./bundle.ts";
+import type { LocalPackage } from "./local-package.ts";
 
 /** Access to the shared file system blocks while it is down. */
 const WITH_TIMEOUT = ["timeout", "--signal=KILL", "30"];
 const STAGING = ".import-";
 
-/** The images and locks in the shared file system, through commands on a node. */
+/** The images, locks and local packages in the shared file system, through commands on a node. */
 export class ImageStore {
   readonly #node: Machine;
   readonly #program: string;
@@ -51,6 +53,34 @@ export class ImageStore {
     return { id, digest };
   }
 
+  async addUploads(name: string, packages: readonly LocalPackage[]): Promise<void> {
+    if (packages.length === 0) return;
+    await this.#checkMounted();
+    const staging = await this.#makeStagingDirectory();
+    try {
+      await this.#run(["mkdir", "-p", "--mode=700", environmentUploadsPath(name)]);
+      for (const { path, sha256, open } of packages) {
+        const copy = `${staging}/${sha256}`;
+        await this.#write(copy, open());
+        if (!(await this.#run(["sha256sum", copy])).startsWith(sha256))
+          throw new CommandError(`"${path}" changed while it was sent`, { hint: "run the command again" });
+        await this.#run(["mv", copy, `${environmentUploadsPath(name)}/`]);
+      }
+    } finally {
+      await this.#node.capture(["rm", "-rf", staging]);
+    }
+  }
+
+  /** A failure only leaves unused files, so it does not stop the command. */
+  async removeUploads(name: string, uploads: readonly { readonly sha256: string }[]): Promise<void> {
+    const paths = uploads.map(({ sha256 }) => `${environmentUploadsPath(name)}/${sha256}`);
+    if (paths.length > 0) await this.#node.capture([...WITH_TIMEOUT, "rm", "-f", ...paths]);
+  }
+
+  async #write(path: string, content: string | Readable): Promise<void> {
+    await this.#run(["dd", `of=${path}`, "obs=4M", "ibs=64K", "conv=fsync", "status=none"], content);
+  }
+
   /** If the import is interrupted, environment-agent deletes the directory after a day. */
   async #makeStagingDirectory(): Promise<string> {
     const store = ENVIRONMENTS_STORE_DIRECTORY;
@@ -60,15 +90,10 @@ export class ImageStore {
 
   async #copy(bundle: Bundle, directory: string): Promise<void> {
     for (const file of ["image", "lock", "explicitLock", "manifest"] as const) {
-      const write = [
-        "dd",
-        `of=${directory}/${ENVIRONMENT_FILES[file]}`,
-        "obs=4M",
-        "ibs=64K",
-        "conv=fsync",
-        "status=none",
-      ];
-      await this.#run(write, file === "image" ? bundle.openImage() : bundle.texts[file]);
+      await this.#write(
+        `${directory}/${ENVIRONMENT_FILES[file]}`,
+        file === "image" ? bundle.openImage() : bundle.texts[file],
+      );
     }
     await this.#run(["chmod", "-R", "u=rwX,go=rX", directory]);
     if ((await this.#verifiedDigest(directory)) !== bundle.manifest.digest)
