@@ -62,6 +62,8 @@ export interface HubConfig extends HubSite {
   /** Absent if idle servers keep running. */
   readonly idleTimeoutSeconds?: number;
   readonly oidc?: HubOidc;
+  /** The hub's URL, if each user's server has its own name below it. */
+  readonly subdomainHost?: string;
 }
 
 /** The result holds no secret, so it can go into a ConfigMap. */
@@ -79,6 +81,7 @@ export function hubConfig(spec: JupyterHubSpec, site: HubSite): HubConfig {
     ...(spec.culling.disabled !== true && {
       idleTimeoutSeconds: seconds("culling.idleTimeout", spec.culling.idleTimeout),
     }),
+    ...(spec.tls?.userDomains === true && { subdomainHost: jupyterHubUrl(spec) }),
     ...(oidc && {
       oidc: {
         displayName: oidc.displayName ?? "OpenID Connect",

@@ -1,8 +1,10 @@
+import { createHmac } from "node:crypto";
 import {
   ACCOUNTS_AUDIENCE,
   ClusterNode,
   ClusterUser,
   clusterUserObject,
+  encodeSecretJson,
   JUPYTERHUB_HUB_USER,
   newPasswordLink,
   newSetupCode,
@@ -21,7 +23,7 @@ import { systemRng } from "@cluster-os/std/drivers";
 import { compare, hashSync } from "bcryptjs";
 import { expect } from "chai";
 import { startAccountsService, type AccountsService } from "../src/accounts/index.ts";
-import { LoginLimits } from "../src/accounts/limits.ts";
+import { LoginLimits, UNVERIFIED } from "../src/accounts/limits.ts";
 
 const PASSWORD = "pä ss'$(word)";
 const START_MS = 1_700_000_000_000;
@@ -231,6 +233,88 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     expect(await use(late)).to.equal(401);
   });
 
+  describe("for a user with a password", () => {
+    let ada: ClusterUserObject;
+    const setPassword = () => putSecret("user-passwords", { ada: btoa(hashSync(PASSWORD, 4)) });
+    const account = async (route = "GET /users/ada", body?: object) =>
+      JSON.parse((await call(route, body)).text) as { stamp: string; sshKeys: { fingerprint: string }[] };
+    const login = (password: string, from = {}) =>
+      statusOf("POST /login", { name: "ada", password, ...from });
+    const key = (byte: number) =>
+      `ssh-ed25519 ${btoa(`\0\0\0\vssh-ed25519\0\0\0 ${String.fromCharCode(byte).repeat(32)}`)}`;
+    const changeKeys = (texts: string[], more = {}) =>
+      statusOf("POST /users/ada/ssh-keys", { password: PASSWORD, add: texts.map(btoa), remove: [], ...more });
+
+    beforeEach(() => {
+      ada = addUser("ada");
+      setPassword();
+    });
+
+    it("changes the stamp exactly when sessions must end", async () => {
+      const stamps = [(await account("POST /login", { name: "ada", password: PASSWORD })).stamp];
+      fake.world.mergePatch("clusterusers", "ada", { spec: { fullName: "Ada", sshKeys: [key(1)] } });
+      expect((await account()).stamp).to.equal(stamps[0]);
+      const status = { disabledGeneration: 3 };
+      for (const change of [
+        setPassword,
+        () => putSecret("user-passwords", {}),
+        () => fake.world.mergePatch("clusterusers", "ada", { status }, { subresource: "status" }),
+        () => [fake.world.delete("clusterusers", "ada"), addUser("ada")],
+      ]) {
+        change();
+        stamps.push((await account()).stamp);
+      }
+      expect(new Set(stamps).size).to.equal(5);
+    });
+
+    it("keeps unsigned claims away from a signed address, and still admits older front doors", async () => {
+      const spec = { version: 1, url: "", announcers: [], addressKey: btoa("key") };
+      putSecret("jupyter-front-door", { "front-door.json": encodeSecretJson(spec) });
+      const sign = (address: string) =>
+        createHmac("sha256", "key").update(address).digest("hex").toUpperCase();
+      const from = { client: "192.0.2.1" };
+      expect(await login(PASSWORD, from)).to.equal(200);
+      for (const signature of [undefined, "", "zz", 7, sign("192.0.2.2")])
+        expect(await login("wrong", { ...from, signature })).to.equal(401);
+      expect(await login("wrong", from)).to.equal(429);
+      expect(await login(PASSWORD, { ...from, signature: sign(from.client) })).to.equal(200);
+      expect(await login(PASSWORD, { client: "192.0.2.3" })).to.equal(200);
+    });
+
+    it("changes the password once with the current one, and revokes the link", async () => {
+      const token = linkFor(ada);
+      const change = (password: string, newPassword: string, replica = 0) =>
+        statusOf("POST /users/ada/password", { password, newPassword }, { replica });
+      expect([await change("wrong", PASSWORD), await change(PASSWORD, "short")]).to.deep.equal([401, 400]);
+      const statuses = await Promise.all([0, 1].map((index) => change(PASSWORD, PASSWORD + index, index)));
+      expect(statuses.toSorted()).to.deep.equal([200, 401]);
+      expect([await login(PASSWORD), await login(PASSWORD + statuses.indexOf(200))]).to.deep.equal([
+        401, 200,
+      ]);
+      expect(await statusOf("POST /password", { token, password: PASSWORD })).to.equal(401);
+      expect(log.join()).not.to.include(PASSWORD);
+    });
+
+    it("adds and removes SSH keys, and changes nothing else", async () => {
+      expect(await changeKeys([`${key(1)}\r\n${key(2)} old\r\n`])).to.equal(200);
+      const remove = [(await account()).sshKeys[0]?.fingerprint];
+      expect(await changeKeys([`${key(2)} new`], { remove, admin: true })).to.equal(200);
+      const tooMany = Array.from({ length: 16 }, (_, index) => key(index + 3));
+      for (const texts of [[], [key(3), "no key"], tooMany]) expect(await changeKeys(texts)).to.equal(400);
+      const labels = { "cluster-os.dev/source": "slurmcluster" };
+      fake.world.mergePatch("clusterusers", "ada", { metadata: { labels } });
+      expect(await changeKeys([key(3)])).to.equal(409);
+      expect(fake.world.get("clusterusers", "ada")["spec"]).to.deep.equal({ sshKeys: [`${key(2)} new`] });
+    });
+
+    it("counts a wrong current password as a failed login", async () => {
+      for (let count = 0; count < 5; count++)
+        expect(await changeKeys([key(1)], { password: "" })).to.equal(401);
+      expect(await login(PASSWORD)).to.equal(429);
+      expect((await account()).sshKeys).to.deep.equal([]);
+    });
+  });
+
   it("signs SLURM tokens for enabled users whose name is theirs on every node", async () => {
     for (const name of ["ada", "slurm", "debian"]) addUser(name);
     addUser("bob", { disabled: true });
@@ -264,6 +348,14 @@ describe("login limits", () => {
     const limits = new LoginLimits();
     for (let now = 0; now < 3_600_000; now += 500) limits.admit("ada", "stranger", now);
     expect(limits.admit("ada", "new laptop", 3_600_000)).to.have.key("refund");
+  });
+
+  it("bound all forged addresses together, and do not count them against real ones", () => {
+    const limits = new LoginLimits();
+    const names = Array.from({ length: 200 }, (_, index) => (index < 100 ? "ada" : `user${index}`));
+    const admitted = names.filter((name, index) => "refund" in limits.admit(name, UNVERIFIED + index, 0));
+    expect(admitted).to.have.length(48);
+    expect(limits.admit("ada", "new laptop", 0)).to.have.key("refund");
   });
 
   it("bound the guesses from any number of addresses, and still admit a known one", () => {

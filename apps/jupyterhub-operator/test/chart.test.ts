@@ -29,6 +29,7 @@ describe("the Helm chart jupyterhub", function () {
     authenticator: {
       oidc: { clientId: "hub", clientSecretName: "oidc", authorizeUrl: url, tokenUrl: url, userInfoUrl: url },
     },
+    tls: { secretName: "site", hostname: "hub.example.org", userDomains: true },
     profiles: [
       {
         name: "a",
@@ -59,6 +60,11 @@ describe("the Helm chart jupyterhub", function () {
       name: "CLUSTER_OS_OIDC_CLIENT_SECRET",
       valueFrom: { secretKeyRef: { name: "oidc", key: "client-secret" } },
     });
+  });
+
+  it("routes by name with user domains", () => {
+    expect(rendered.config.subdomainHost).to.equal("https://hub.example.org");
+    expect(rendered.pod("proxy")?.containers[0]?.args).to.include("--host-routing");
   });
 
   it("gives the hub more time on slow nodes", () => {

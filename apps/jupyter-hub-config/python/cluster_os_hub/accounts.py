@@ -1,6 +1,7 @@
 """Client of the operator's accounts service, the hub's only access to ClusterUsers."""
 
 import re
+from base64 import b64encode
 from pathlib import Path
 
 from .config import Model
@@ -8,14 +9,29 @@ from .web_client import Answer, Unavailable, request
 
 LOGIN_NAME = re.compile(r"[a-z_][a-z0-9_.-]{0,63}")
 
+#: The fields of a request that identify the browser for the rate limits.
+Client = dict[str, str]
+
+
+class SshKey(Model):
+    type: str
+    fingerprint: str
+    comment: str
+
 
 class Account(Model):
     name: str
     uid: int | None = None
+    #: GIDs by group name.
+    groups: dict[str, int] | None = None
     admin: bool
     ready: bool
     #: Why the account is not ready.
     message: str | None = None
+    #: Changes when the user's sessions must end. None if the service is of an older version.
+    stamp: str | None = None
+    has_password: bool = False
+    ssh_keys: tuple[SshKey, ...] = ()
 
 
 class Refused(Exception):
@@ -33,15 +49,25 @@ class Accounts:
         self._url = url.rstrip("/")
         self._token_file = token_file
 
-    async def login(self, name: str, password: str, client: str) -> Account:
-        return await self._account("/v1/login", {"name": name, "password": password, "client": client})
+    async def login(self, name: str, password: str, client: Client) -> Account:
+        return await self._account("/v1/login", {"name": name, "password": password, **client})
 
-    async def set_up(self, code: str, name: str, full_name: str, password: str, client: str) -> Account:
-        body = {"code": code, "name": name, "password": password, "client": client}
+    async def set_up(self, code: str, name: str, full_name: str, password: str, client: Client) -> Account:
+        body = {"code": code, "name": name, "password": password, **client}
         return await self._account("/v1/setup", body | ({"fullName": full_name} if full_name else {}))
 
-    async def set_password(self, token: str, password: str, client: str) -> Account:
-        return await self._account("/v1/password", {"token": token, "password": password, "client": client})
+    async def set_password(self, token: str, password: str, client: Client) -> Account:
+        return await self._account("/v1/password", {"token": token, "password": password, **client})
+
+    async def change_password(self, name: str, password: str, new: str, client: Client) -> Account:
+        body = {"password": password, "newPassword": new, **client}
+        return await self._account(f"/v1/users/{name}/password", body)
+
+    async def change_keys(
+        self, name: str, password: str, add: list[bytes], remove: list[str], client: Client
+    ) -> None:
+        body = {"password": password, "add": [b64encode(one).decode() for one in add], "remove": remove}
+        await self._call("POST", f"/v1/users/{name}/ssh-keys", {**body, **client}, timeout=40)
 
     async def find(self, name: str) -> Account | None:
         """None if the user is unknown or disabled."""

@@ -1,5 +1,6 @@
 """Configures and runs JupyterHub."""
 
+import asyncio
 import os
 import signal
 import socket
@@ -21,8 +22,8 @@ from .config import Oidc, Runtime, read_config
 from .database import open_database
 from .job_api import JobReportHandler
 from .lock import hold_lock
-from .pages import ADMINISTRATORS
 from .progress_api import PROGRESS_ROUTES, ProgressHandler
+from .sessions import ADMINISTRATORS, REFRESH_SECONDS, adopt_sessions
 from .spawner import START_SECONDS, ClusterSpawner
 from .web_client import TIMEOUT_SCALE
 
@@ -44,6 +45,10 @@ class Hub(JupyterHub):
         self.handlers.insert(0, (f"{self.hub_prefix}api/cluster-os/job", JobReportHandler))
         self.handlers[:0] = [(self.hub_prefix + route, ProgressHandler) for route in PROGRESS_ROUTES]
 
+    async def start(self) -> None:
+        await super().start()
+        self._adoption = asyncio.create_task(adopt_sessions(self.db, self.authenticator.cluster.accounts))
+
 
 def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     config, runtime = cluster.config, cluster.runtime
@@ -53,7 +58,16 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     c.JupyterHub.db_url = f"sqlite:///{runtime.state_directory}/jupyterhub.sqlite"
     c.JupyterHub.cleanup_servers = False
     c.JupyterHub.template_paths = [str(Path(__file__).parent / "templates")]
-    c.JupyterHub.tornado_settings = {"slow_spawn_timeout": 0, "cookie_options": {"secure": True}}
+    c.JupyterHub.tornado_settings = {
+        "slow_spawn_timeout": 0,
+        "cookie_options": {"secure": True},
+        # Otherwise a user's page could open the login page in a window and read what is typed there.
+        "headers": {"Cross-Origin-Opener-Policy": "noopener-allow-popups"},
+    }
+    c.JupyterHub.token_expires_in_max_seconds = 365 * 86400
+    if config.subdomain_host:
+        c.JupyterHub.subdomain_host = config.subdomain_host
+        c.JupyterHub.cookie_host_prefix_enabled = True
     # A restarted proxy has no routes until the hub's next check.
     c.JupyterHub.last_activity_interval = POLL_SECONDS
     c.JupyterHub.allow_named_servers = True
@@ -66,7 +80,7 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
     # The accounts service decides who may log in.
     c.Authenticator.allow_all = True
     c.Authenticator.manage_groups = True
-    c.Authenticator.auth_refresh_age = 60
+    c.Authenticator.auth_refresh_age = REFRESH_SECONDS
     c.Authenticator.auth_refresh_strict = True
     if config.oidc:
         _add_oidc(c, config.oidc, environ)

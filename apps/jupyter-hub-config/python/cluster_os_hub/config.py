@@ -62,6 +62,7 @@ class HubConfig(Model):
     profiles: list[Profile] = Field(min_length=1)
     idle_timeout_seconds: int | None = None
     oidc: Oidc | None = None
+    subdomain_host: str | None = None
     is_pooled: bool = False
     pods_borrow: bool = False
 

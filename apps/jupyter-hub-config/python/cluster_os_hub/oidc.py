@@ -6,7 +6,8 @@ from oauthenticator.generic import GenericOAuthenticator
 from tornado.web import HTTPError
 
 from .authenticator import ClusterUserAuthenticator
-from .pages import account_errors, auth_model
+from .pages import account_errors
+from .sessions import admit
 
 
 class OidcAuthenticator(ClusterUserAuthenticator, GenericOAuthenticator):
@@ -26,4 +27,4 @@ class OidcAuthenticator(ClusterUserAuthenticator, GenericOAuthenticator):
             raise HTTPError(
                 403, "This cluster has no enabled user %r. Ask an administrator to add you.", name[:64]
             )
-        return auth_model(account)
+        return admit(handler, account)

@@ -9,21 +9,17 @@ from jupyterhub.handlers.login import LoginHandler
 from tornado.log import app_log
 from tornado.web import HTTPError
 
-from .accounts import Account, Accounts, Refused
+from .accounts import Account, Accounts, Client, Refused
+from .sessions import admit
 from .web_client import Unavailable
 
-#: Its members manage servers. JupyterHub's own admin role could also open them.
-ADMINISTRATORS = "administrators"
 
-
-def auth_model(account: Account) -> dict[str, Any]:
-    return {"name": account.name, "admin": False, "groups": [ADMINISTRATORS] if account.admin else []}
-
-
-def client_address(handler: Any) -> str:
-    """The front door replaces X-Forwarded-For, and the proxy appends to it."""
-    first = handler.request.headers.get("X-Forwarded-For", "").split(",")[0].strip()
-    return str(first or handler.request.remote_ip)
+def client_address(handler: Any) -> Client:
+    """The front door replaces X-Forwarded-For and signs it. The accounts service checks the signature."""
+    headers = handler.request.headers
+    address = headers.get("X-Forwarded-For", "").split(",")[0].strip() or handler.request.remote_ip
+    # JupyterHub logs the headers of a failed request.
+    return {"client": address, "signature": headers.pop("X-Cluster-Os-Signature", "")}
 
 
 @contextmanager
@@ -38,7 +34,32 @@ def account_errors() -> Iterator[None]:
         raise HTTPError(503, "The cluster's accounts service is not available. Try again shortly.") from None
 
 
-class LoginPage(LoginHandler):
+class PasswordPage(BaseHandler):
+    """A page on which users type a password."""
+
+    async def prepare(self) -> None:
+        await super().prepare()
+        if self.subdomain_host and self.request.host_name != self.domain:
+            self.redirect(self.subdomain_host + self.request.uri)
+
+    @property
+    def accounts(self) -> Accounts:
+        accounts: Accounts = self.authenticator.cluster.accounts
+        return accounts
+
+    def new_password(self) -> str:
+        password = str(self.get_body_argument("password", "", strip=False))
+        if password != self.get_body_argument("confirm", "", strip=False):
+            raise HTTPError(400, "The two passwords differ. Type them again.")
+        return password
+
+    async def start_session(self, model: dict[str, Any]) -> None:
+        # Servers cache tokens by session ID. With a new ID, they replace the browser's revoked token at once.
+        self.set_session_cookie()
+        self.set_login_cookie(await self.auth_to_user(model))
+
+
+class LoginPage(PasswordPage, LoginHandler):
     def append_query_parameters(self, url: str, exclude: list[str] | None = None) -> str:
         """/hub/spawn would take a leftover parameter as an option, and start a server without asking."""
         return str(super().append_query_parameters(url, [*(exclude or ["next"]), "existing"]))
@@ -46,23 +67,18 @@ class LoginPage(LoginHandler):
     async def get(self) -> None:
         if not self.current_user and not self.get_argument("existing", ""):
             with suppress(Unavailable):
-                if await self.authenticator.cluster.accounts.needs_setup():
+                if await self.accounts.needs_setup():
                     self.redirect(f"{self.hub.base_url}setup")
                     return
         await super().get()
 
 
-class PasswordForm(BaseHandler):
+class PasswordForm(PasswordPage):
     """A form that sets a user's password and then logs that user in."""
 
     template: str
     #: The fields that stay filled in after an error.
     kept: tuple[str, ...]
-
-    @property
-    def accounts(self) -> Accounts:
-        accounts: Accounts = self.authenticator.cluster.accounts
-        return accounts
 
     async def submit(self, password: str) -> Account:
         raise NotImplementedError
@@ -74,18 +90,15 @@ class PasswordForm(BaseHandler):
         await self.show()
 
     async def post(self) -> None:
-        password = self.get_body_argument("password", "", strip=False)
         try:
-            if password != self.get_body_argument("confirm", "", strip=False):
-                raise HTTPError(400, "The two passwords differ. Type them again.")
             with account_errors():
-                account = await self.submit(password)
+                model = admit(self, await self.submit(self.new_password()))
         except HTTPError as error:
             self.set_status(error.status_code)
             await self.show(error.get_message())
             return
         if self.authenticator.cluster.config.oidc is None:
-            self.set_login_cookie(await self.auth_to_user(auth_model(account)))
+            await self.start_session(model)
         self.redirect(f"{self.hub.base_url}spawn")
 
     async def show(self, error: str | None = None) -> None:

@@ -13,6 +13,7 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 import mocks
+import psutil
 import requests
 import websocket
 
@@ -25,10 +26,11 @@ HOSTILE = "\"'><script>alert(1)</script>\n$(id) {{7*7}} {name} %s"
 RUN = """
 import json, sys
 from pathlib import Path
-from cluster_os_hub.app import run
+from cluster_os_hub import app
 from cluster_os_hub.config import Runtime
 addresses, paths = json.loads(sys.argv[1])
-run(Runtime(**addresses, **{name: Path(path) for name, path in paths.items()}))
+app.REFRESH_SECONDS = 1
+app.run(Runtime(**addresses, **{name: Path(path) for name, path in paths.items()}))
 """
 
 
@@ -87,6 +89,7 @@ class Hub:
         self.command = [sys.executable, "-c", RUN, json.dumps([addresses, paths], default=str)]
         options = ["--ip=127.0.0.1", f"--port={public}", "--api-ip=127.0.0.1", f"--api-port={api}"]
         options.append(f"--default-target={direct}")
+        options += ["--host-routing"] if "subdomainHost" in config else []
         self.proxy = mocks.start(["node", PROXY, *options, "--log-level=error"], self.environment)
         self.process = self.launch()
 
@@ -107,6 +110,10 @@ class Hub:
         mocks.end(self.proxy)
         for mock in (self.slurm, self.kubernetes, self.accounts):
             mock.close()
+        culler = f"--url={self.direct}/hub/api"
+        eventually(
+            lambda: not any(culler in (one.info["cmdline"] or ()) for one in psutil.process_iter(["cmdline"]))
+        )
 
     def api(self, method, path, body=None, **options):
         headers = {"Authorization": f"token {OPERATOR_TOKEN}"}
@@ -153,12 +160,12 @@ class Browser(requests.Session):
         self.trust_loopback()
         return self.get(self.hub.url + path, **options)
 
-    def submit(self, path, **fields):
+    def submit(self, path, files=None, **fields):
         page = self.open(path)
         xsrf = re.search(r'name="_xsrf" value="([^"]+)"|_xsrf=([^"&]+)', page.text)
         token = requests.utils.unquote(html.unescape(xsrf[1] or xsrf[2]))
         self.trust_loopback()
-        return self.post(page.url, data={"_xsrf": token, **fields})
+        return self.post(page.url, data={"_xsrf": token, **fields}, files=files)
 
     def start(self, profile):
         """The message that the user sees last."""

@@ -13,6 +13,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from urllib.parse import urlsplit
 
+import psutil
+
 HUB_TOKEN = "service-account-token"
 CODE = "7K2M-Q9XD-04TB-HW5E"
 PASSWORD = " correct 'horse' $(id) "
@@ -26,11 +28,18 @@ def start(command, environment):
     return subprocess.Popen(command, env=environment, cwd="/", start_new_session=True)
 
 
-def end(process):
+def end(process, how=signal.SIGTERM):
+    """As in a container, also ends the children in other sessions, such as the idle culler."""
     if process and process.poll() is None:
+        children = []
+        with suppress(psutil.NoSuchProcess):
+            children = psutil.Process(process.pid).children(recursive=True)
         with suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGTERM)
+            os.killpg(process.pid, how)
         process.wait()
+        for child in children:
+            with suppress(psutil.NoSuchProcess):
+                child.kill()
 
 
 class Mock:
@@ -74,11 +83,15 @@ class Accounts(Mock):
         super().__init__()
         self.users = {}
         self.links = {}
-        self.clients = []
+        self.forms = []
         self.key = 1
 
     def add(self, name, admin=False):
         self.users[name] = {"name": name, "uid": 10000 + len(self.users), "admin": admin, "ready": True}
+        return self.reset(name)
+
+    def reset(self, name):
+        self.users[name] |= {"stamp": os.urandom(8).hex(), "hasPassword": True}
         return self.users[name]
 
     def slurm_token(self, name):
@@ -88,7 +101,7 @@ class Accounts(Mock):
         if headers["Authorization"] != f"Bearer {HUB_TOKEN}":
             return 403, {"message": "wrong service account"}
         if body and "client" in body:
-            self.clients.append(body["client"])
+            self.forms.append(body)
         match method, path.split("/")[2:]:
             case "GET", ["setup"]:
                 return 200, {"needed": not any(user["admin"] for user in self.users.values())}
@@ -99,8 +112,10 @@ class Accounts(Mock):
             case "POST", ["login"] if body["name"] in self.users and body["password"] == PASSWORD:
                 return 200, self.users[body["name"]]
             case "POST", ["password"] if body["token"] in self.links:
-                return 200, self.users[self.links.pop(body["token"])]
-            case "POST", ["setup" | "login" | "password"]:
+                return 200, self.reset(self.links.pop(body["token"]))
+            case "POST", ["users", name, "password" | "ssh-keys" as what] if body["password"] == PASSWORD:
+                return 200, self.reset(name) if what == "password" else {}
+            case "POST", [*_, "setup" | "login" | "password" | "ssh-keys"]:
                 return 401, {"message": "That is wrong."}
             case "GET", ["users", name] if name in self.users:
                 return 200, self.users[name]

@@ -39,7 +39,7 @@ def test_a_failed_login_says_why(hub):
         return Browser(hub).submit("/hub/login?existing=1", username=name, password="wrong")
 
     assert "Invalid username or password" in log_in("nobody").text
-    assert hub.accounts.clients[-1] == "192.0.2.7"
+    assert hub.accounts.forms[-1]["client"] == "192.0.2.7"
     limited = log_in("limited")
     assert limited.status_code == 429 and "100% &lt;b&gt;blocked" in limited.text
     hub.accounts.down = True
@@ -90,6 +90,11 @@ def test_oidc_admits_only_cluster_users_and_idle_servers_are_culled(tmp_path):
             assert refused.status_code == 403 and "<script>alert" not in refused.text
         browser, page = log_in("ada")
         assert page.url.endswith("/hub/spawn") and browser.open("/hub/admin").ok
+        page = browser.open("/hub/account").text
+        assert "your cluster password" in page and "<script>alert" not in page
+        hub.accounts.users["ada"]["hasPassword"] = False
+        page = browser.open("/hub/account").text
+        assert "cluster-os user link ada" in page and 'type="password"' not in page
         browser.submit("/hub/spawn", profile="slurm")
         eventually(lambda: hub.slurm.jobs.get(1, {}).get("cancelled"))
         eventually(lambda: "Culling server ada" in hub.log.read_text())

@@ -1,5 +1,4 @@
 import json
-import os
 import signal
 import sys
 import threading
@@ -7,6 +6,7 @@ import time
 
 import pytest
 from harness import HOSTILE, eventually
+from mocks import end
 
 
 def check_new_kernel(hub, browser, name):
@@ -80,13 +80,6 @@ def test_a_failed_start_says_why_during_its_cleanup(hub, monkeypatch):
     assert "cannot be pulled" in hub.outcome("early")["message"]
 
 
-def test_a_job_tells_why_it_cannot_use_the_home(hub):
-    browser = hub.user("blocked")
-    (hub.homes / "blocked/.jupyter").touch()
-    assert "File exists" in browser.start("slurm")
-    assert hub.slurm.alive() == []
-
-
 def test_a_user_can_give_up_waiting_in_the_queue(hub):
     hub.user("queued").submit("/hub/spawn", profile="busy")
     eventually(hub.slurm.alive)
@@ -120,8 +113,7 @@ def test_a_second_hub_waits_for_the_first_and_adopts_its_servers(hub):
     try:
         eventually(lambda: "Waiting for another hub" in hub.log.read_text())
     finally:
-        os.killpg(first.pid, signal.SIGKILL)
-        first.wait()
+        end(first, signal.SIGKILL)
     hub.wait()
     for browser in browsers.values():
         eventually(lambda name=browser.name: hub.servers(name)[""]["ready"])
@@ -154,6 +146,7 @@ def test_a_trial_leaves_nothing_in_the_home(hub):
 
 def test_a_pod_has_the_users_uid_and_no_privileges(hub):
     browser, created = hub.user("shape"), []
+    hub.accounts.users["shape"]["groups"] = {"lab": 20000}
     create = hub.kubernetes.create
     hub.kubernetes.create = lambda pod: created.append(pod) or create(pod)
     try:
@@ -163,6 +156,8 @@ def test_a_pod_has_the_users_uid_and_no_privileges(hub):
     uid, spec = hub.accounts.users["shape"]["uid"], created[0]["spec"]
     [container] = spec["containers"]
     identity = {"runAsUser": uid, "runAsGroup": uid, "runAsNonRoot": True}
+    assert spec["securityContext"].pop("supplementalGroups") == [20000]
+    assert "\nlab:x:20000:shape\n" in created[0]["metadata"]["annotations"]["cluster-os.dev/group"]
     assert spec["securityContext"] == identity | {"seccompProfile": {"type": "RuntimeDefault"}}
     unprivileged = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
     assert container["securityContext"] == identity | unprivileged

@@ -6,6 +6,9 @@ export interface Rate {
   readonly everyMs: number;
 }
 
+/** The prefix of a client whose address may be forged. */
+export const UNVERIFIED = "unverified ";
+
 const MAX_KEYS = 20_000;
 const MAX_KNOWN_CLIENTS = 8;
 
@@ -52,21 +55,25 @@ export function admit(charges: readonly (readonly [Buckets, string])[], now: Ins
 
 /**
  * The limit per user also holds if the hub invents client addresses. One address cannot exhaust it, because its own
- * limit is lower, and many addresses cannot block an address from which the user has logged in.
+ * limit is lower, and many addresses cannot block an address from which the user has logged in. Unverified clients
+ * share no bucket with verified ones.
  */
 export class LoginLimits {
   readonly #perClient = new Buckets({ burst: 30, everyMs: 2000 });
   readonly #perUserAndClient = new Buckets({ burst: 5, everyMs: 30_000 });
   readonly #perUser = new Buckets({ burst: 20, everyMs: 10_000 });
+  readonly #allUnverified = new Buckets({ burst: 48, everyMs: 500 });
   readonly #knownClients = new Map<string, readonly string[]>();
 
   admit(name: string, client: string, now: Instant): Admission {
     const isKnown = this.#knownClients.get(name)?.includes(client) === true;
+    const isUnverified = client.startsWith(UNVERIFIED);
     return admit(
       [
         [this.#perClient, client],
         [this.#perUserAndClient, `${name} ${client}`],
-        ...(isKnown ? [] : [[this.#perUser, name] as const]),
+        ...(isKnown ? [] : [[this.#perUser, isUnverified ? UNVERIFIED + name : name] as const]),
+        ...(isUnverified ? [[this.#allUnverified, ""] as const] : []),
       ],
       now,
     );

@@ -7,11 +7,13 @@ import {
   PasswordHash,
   passwordLinksData,
   readPasswordLinks,
+  USER_PASSWORDS_SECRET,
   userPasswordProblem,
   type ClusterUserObject,
   type PasswordLink,
 } from "@cluster-os/api";
 import type { Clock, Logger } from "@cluster-os/std";
+import type { Credentials } from "./credentials.ts";
 import { admit, Buckets, LoginLimits, SECRET_RATE } from "./limits.ts";
 import { Refusal, tooManyAttempts } from "./refusal.ts";
 import type { AccountStore } from "./store.ts";
@@ -36,7 +38,7 @@ export function checkNewPassword(password: string): void {
   if (problem !== undefined) throw new Refusal(400, `The password ${problem}.`);
 }
 
-/** Checks passwords, and sets them through one-time links. */
+/** Checks passwords, changes them, and sets them through one-time links. */
 export class Passwords {
   readonly #context: AccountsContext;
   readonly #loginLimits = new LoginLimits();
@@ -49,7 +51,7 @@ export class Passwords {
     this.#context = context;
   }
 
-  async login(name: string, password: string, client: string): Promise<ClusterUserObject> {
+  async login(name: string, password: string, client: string): Promise<Credentials> {
     const { clock, logger } = this.#context;
     if (!AccountName.safeParse(name).success || Buffer.byteLength(password) > MAX_PASSWORD_BYTES)
       throw new Refusal(401, WRONG_PASSWORD);
@@ -57,23 +59,41 @@ export class Passwords {
     const admission = this.#loginLimits.admit(name, client, clock.now());
     if ("waitMs" in admission) throw tooManyAttempts(admission.waitMs);
     this.#pendingLogins += 1;
-    const { user, isRight } = await this.#check(name, password)
+    const { user, passwordHash } = await this.#check(name, password)
       .catch((error: unknown) => {
         admission.refund();
         throw error;
       })
       .finally(() => void (this.#pendingLogins -= 1));
-    if (!user || !isRight) {
+    if (!user || passwordHash === undefined) {
       // An unknown name may be a password that was typed into the wrong field.
       logger.warn("refused a login", { client, ...(user && { user: name }) });
       throw new Refusal(401, WRONG_PASSWORD);
     }
     admission.refund();
     this.#loginLimits.remember(name, client);
-    return user;
+    return { user, passwordHash };
   }
 
-  async setByLink(token: string, password: string, client: string): Promise<ClusterUserObject> {
+  /** Also revokes the user's link. A reset that an administrator makes meanwhile wins. */
+  async change(name: string, current: string, password: string, client: string): Promise<Credentials> {
+    const { store, logger } = this.#context;
+    checkNewPassword(password);
+    const { user, passwordHash: old } = await this.login(name, current, client);
+    const passwordHash = await hash(password, PASSWORD_COST);
+    await store.update(PASSWORD_LINKS_SECRET, (data = {}) => {
+      const links = new Map(Object.entries(data));
+      return links.delete(name) ? Object.fromEntries(links) : undefined;
+    });
+    const isChanged = await store.update(USER_PASSWORDS_SECRET, (data) =>
+      data?.[name] === btoa(old ?? "") ? { ...data, [name]: btoa(passwordHash) } : undefined,
+    );
+    if (!isChanged) throw new Refusal(401, WRONG_PASSWORD);
+    logger.info("changed a password", { user: name, client });
+    return { user, passwordHash };
+  }
+
+  async setByLink(token: string, password: string, client: string): Promise<Credentials> {
     const { store, clock, logger } = this.#context;
     checkNewPassword(password);
     const admission = admit([[this.#linkLimits, client]], clock.now());
@@ -97,19 +117,20 @@ export class Passwords {
     }
     this.#loginLimits.remember(name, client);
     logger.info("set a password through a link", { user: name, client });
-    return user;
+    return { user, passwordHash };
   }
 
+  /** Returns the hash only if the password is right. */
   async #check(
     name: string,
     password: string,
-  ): Promise<{ readonly user: ClusterUserObject | undefined; readonly isRight: boolean }> {
+  ): Promise<{ readonly user: ClusterUserObject | undefined; readonly passwordHash: string | undefined }> {
     const { store } = this.#context;
     const [user, stored] = await Promise.all([store.enabledUser(name), store.passwordHash(name)]);
     const known = PasswordHash.safeParse(stored).data;
     const comparing = this.#comparing.then(() => compare(password, known ?? NO_HASH)).catch(() => false);
     this.#comparing = comparing;
-    return { user, isRight: (await comparing) && known !== undefined };
+    return { user, passwordHash: (await comparing) && known !== undefined ? stored : undefined };
   }
 
   /** Replaces a user's link if it is still `from`. */

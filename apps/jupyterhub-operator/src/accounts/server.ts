@@ -5,6 +5,8 @@ import type { CallerCheck } from "./caller.ts";
 import { Refusal } from "./refusal.ts";
 
 const MAX_BODY_BYTES = 8192;
+/** Holds the largest file that the key reader accepts, in base64. */
+const MAX_KEYS_BODY_BYTES = 100_000;
 
 /** `route` is the method and the path. Text is sent as a PEM file, anything else as JSON. */
 export type Router = (route: string, body: unknown) => Promise<object | string>;
@@ -17,7 +19,8 @@ export function createAccountsServer(
   const handle = async (request: IncomingMessage): Promise<object | string> => {
     await caller.require(request.headers.authorization);
     const [path = ""] = (request.url ?? "").split("?");
-    return router(`${request.method ?? ""} ${path}`, await readJson(request));
+    const maxBytes = path.endsWith("/ssh-keys") ? MAX_KEYS_BODY_BYTES : MAX_BODY_BYTES;
+    return router(`${request.method ?? ""} ${path}`, await readJson(request, maxBytes));
   };
   const refusalOf = (error: unknown): Refusal => {
     if (error instanceof Refusal) return error;
@@ -45,12 +48,11 @@ export function createAccountsServer(
   });
 }
 
-async function readJson(request: IncomingMessage): Promise<unknown> {
+async function readJson(request: IncomingMessage, maxBytes: number): Promise<unknown> {
   let bytes = Buffer.alloc(0);
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     bytes = Buffer.concat([bytes, chunk]);
-    if (bytes.length > MAX_BODY_BYTES)
-      throw new Refusal(413, `The request is larger than ${MAX_BODY_BYTES} bytes.`);
+    if (bytes.length > maxBytes) throw new Refusal(413, `The request is larger than ${maxBytes} bytes.`);
   }
   try {
     return bytes.length === 0 ? undefined : JSON.parse(bytes.toString("utf8"));

@@ -45,6 +45,14 @@ export class AccountStore {
     await this.#client.create(USERS, user, this.#call);
   }
 
+  /** Fails if the user has changed since it was read. */
+  async setSshKeys({ metadata }: ClusterUserObject, sshKeys: readonly string[]): Promise<void> {
+    const patch = { metadata: { resourceVersion: metadata.resourceVersion }, spec: { sshKeys } };
+    const write = this.#client.patch(USERS, metadata, patch, this.#call);
+    if (!(await write.catch(when(({ isConflict }) => isConflict, undefined))))
+      throw new Refusal(409, "Your account was changed at the same time. Try again.");
+  }
+
   async nodes(): Promise<readonly ClusterNodeObject[]> {
     return (await this.#client.list(NODES, this.#call)).items;
   }

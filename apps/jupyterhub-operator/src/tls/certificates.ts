@@ -61,12 +61,16 @@ export function planCertificates(facts: CertificateFacts): CertificatePlan {
 }
 
 function planSite(
-  { secretName, hostname }: JupyterTls,
+  { secretName, hostname, userDomains }: JupyterTls,
   { siteSecret, published, nowMs }: CertificateFacts,
 ): { readonly site: CertifiedKey | undefined; readonly condition: FrontDoorCondition } {
   const secret = `Secret ${JUPYTERHUB_NAMESPACE}/${secretName}`;
   const checked = siteSecret ? checkSiteCertificate(siteSecret, hostname, nowMs) : MISSING;
   if ("pair" in checked) {
+    if (userDomains === true && !covers(checked.pair.certificate, `any-user.${hostname}`)) {
+      const problem = `${secret}: the certificate does not cover *.${hostname}, so browsers reject users' servers; add that name, or remove spec.tls.userDomains`;
+      return { site: checked.pair, condition: condition("False", "WrongHostname", problem) };
+    }
     const message = `The certificate in ${secret} is valid until ${checked.expiresAt.toISOString()}`;
     const reason = checked.expiresAt.getTime() - nowMs < WARN_BEFORE_MS ? "ExpiresSoon" : "SiteCertificate";
     return { site: checked.pair, condition: condition("True", reason, message) };

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import {
   encodeSecretJson,
@@ -85,6 +86,7 @@ export class FrontDoorReconciler implements FrontDoorReporter {
       version: 1,
       ...certificates,
       ...(address !== undefined && { backend: { address, port: PROXY_PORT } }),
+      addressKey: published?.addressKey ?? randomBytes(32).toString("base64"),
       announcers: chooseAnnouncers(nodes),
     };
     if (

@@ -67,6 +67,14 @@ describe("planCertificates", () => {
     expect(plan({ siteSecret }).condition).to.include({ status: "True", reason: "ExpiresSoon" });
   });
 
+  it("needs a wildcard for user domains, and serves the hub's own name meanwhile", () => {
+    const facts = { tls: { ...tls, userDomains: true } };
+    expect(plan(facts).site).to.deep.equal(site);
+    expect(plan(facts).condition).to.include({ status: "False", reason: "WrongHostname" });
+    const siteSecret = issue([tls.hostname, `*.${tls.hostname}`]);
+    expect(plan({ ...facts, siteSecret }).condition.status).to.equal("True");
+  });
+
   it("serves only the site's certificate if that covers cluster-os.local", () => {
     expect(plan({ siteSecret: issue([tls.hostname, "cluster-os.local"]) })).to.have.keys(
       "url",

@@ -69,6 +69,7 @@ describe("the front door's controller on an API server in memory", function () {
 
   it("publishes once, and adds the proxy when it exists", async () => {
     const first = await round();
+    expect(first?.addressKey).to.have.length(44);
     const written = secret(FRONT_DOOR_SECRET);
     await round();
     expect(secret(FRONT_DOOR_SECRET)).to.deep.equal(written);

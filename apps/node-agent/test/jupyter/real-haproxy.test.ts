@@ -1,3 +1,4 @@
+import { createHmac } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm, stat } from "node:fs/promises";
 import { createServer, type IncomingMessage } from "node:http";
@@ -15,6 +16,8 @@ import { execa } from "execa";
 import { jupyterHost } from "../../src/roles/jupyter/drivers/host.ts";
 import { HAPROXY_CONFIG, renderHaproxy } from "../../src/roles/jupyter/haproxy.ts";
 
+/** Has +, / and = in base64. */
+const ADDRESS_KEY = Buffer.alloc(32, 0xfb);
 const LOOPBACK = "127.0.0.1";
 /** The handshake of RFC 6455. haproxy rejects an upgrade without one. */
 const WEBSOCKET = { key: "dGhlIHNhbXBsZSBub25jZQ==", accept: "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=" };
@@ -27,6 +30,7 @@ async function listen(server = createServer()): Promise<number> {
 describe("the front door with the real haproxy", function () {
   this.timeout(300_000);
   const proxy = createServer(({ url = "", headers }, response) => {
+    response.setHeader("Service-Worker-Allowed", "/").setHeader("Clear-Site-Data", '"*"');
     response.writeHead(
       url.includes("503") ? 503 : 200,
       url.includes("own") ? { "X-JupyterHub-Version": "5" } : {},
@@ -63,13 +67,14 @@ describe("the front door with the real haproxy", function () {
     await execa("/usr/sbin/haproxy", ["-c", "-f", join(directory, HAPROXY_CONFIG)]);
   }
 
-  const send = (path: string, headers = {}, servername = "") =>
+  const send = (path: string, headers = {}, servername = "", method = "GET") =>
     request({
       host: LOOPBACK,
       port: ports.https,
       path,
       headers,
       servername,
+      method,
       agent: false,
       rejectUnauthorized: false,
     }).end();
@@ -77,7 +82,7 @@ describe("the front door with the real haproxy", function () {
   async function get(path: string, headers = {}, servername = "") {
     const [response] = (await once(send(path, headers, servername), "response")) as [IncomingMessage];
     const name = (response.socket as TLSSocket).getPeerCertificate().subject.CN;
-    return { status: response.statusCode, name, body: await text(response) };
+    return { status: response.statusCode, name, headers: response.headers, body: await text(response) };
   }
 
   async function reload(next: FrontDoorSpec, name: string): Promise<void> {
@@ -100,6 +105,7 @@ describe("the front door with the real haproxy", function () {
       backend: { address: LOOPBACK, port: await listen(proxy) },
       cluster: { ...(await selfSigned("cluster-os.local")), ca: "THE CA", caFingerprint: "" },
       site: await selfSigned("hub.example.org"),
+      addressKey: ADDRESS_KEY.toString("base64"),
       announcers: [],
     };
     for (const server of [first, second]) server.close();
@@ -138,6 +144,31 @@ describe("the front door with the real haproxy", function () {
     expect(body).not.to.include("192.0.2.1");
   });
 
+  it("signs the address for the hub's forms, and never for a user's server", async () => {
+    const header = "x-cluster-os-signature";
+    const signatureAt = async (path: string) => {
+      const [response] = (await once(send(path, { [header]: "own" }, "", "POST"), "response")) as [
+        IncomingMessage,
+      ];
+      return (JSON.parse(await text(response)) as Record<string, string>)[header]?.toLowerCase();
+    };
+    for (const path of ["/hub/login?next=/", "/hub/set-password", "/hub/api/users/ada.lovelace/tokens"])
+      expect(await signatureAt(path), path).to.equal(
+        createHmac("sha256", ADDRESS_KEY).update(LOOPBACK).digest("hex"),
+      );
+    for (const path of ["/user/ada/hub/login", "/hub/../user/ada/", "/hub/%2e%2e/user/ada/"])
+      expect(await signatureAt(path), path).to.equal(undefined);
+  });
+
+  it("confines service workers to one user's server", async () => {
+    const script = { "Service-Worker": "script" };
+    const { status, headers } = await get("/user/ada.lovelace/worker.js", script);
+    expect(status).to.equal(200);
+    expect(headers).not.to.have.any.keys("service-worker-allowed", "clear-site-data");
+    for (const path of ["/user/ada", "/user/ada?/", "/user%2Fada", "/hub/worker.js"])
+      expect((await get(path, script)).status, path).to.equal(403);
+  });
+
   it("serves the site's certificate for its name only", async () => {
     expect((await get("/", {}, "hub.example.org")).name).to.equal("hub.example.org");
     expect((await get("/")).name).to.equal("cluster-os.local");
@@ -165,7 +196,7 @@ describe("the front door with the real haproxy", function () {
     const upgrade = { Connection: "Upgrade", Upgrade: "websocket", "Sec-WebSocket-Key": WEBSOCKET.key };
     const [, socket] = (await once(send("/user/ada/api/kernels", upgrade), "upgrade")) as [unknown, Duplex];
     await reload(spec, "second");
-    await reload({ ...spec, backend: undefined }, "third");
+    await reload({ ...spec, backend: undefined, addressKey: undefined }, "third");
     socket.write("still here");
     expect(String((await once(socket, "data"))[0])).to.equal("still here");
     socket.destroy();

@@ -26,7 +26,14 @@ export interface StatusInput {
   readonly nowIso: string;
 }
 
-export function userStatus({ user, account, groups = [], refusal, nodes, nowIso }: StatusInput): ClusterUserStatus {
+export function userStatus({
+  user,
+  account,
+  groups = [],
+  refusal,
+  nodes,
+  nowIso,
+}: StatusInput): ClusterUserStatus {
   const usage = account && homeUsageOf(nodes, userNameOf(user));
   const problem = refusal ?? (account && problemOnNodes(user, account, nodes.filter(isUp), usage));
   const own = groups.filter(({ name }) => account?.groups?.includes(name));

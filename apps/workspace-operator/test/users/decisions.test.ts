@@ -215,6 +215,13 @@ describe("users: status", () => {
     });
   }
 
+  it("remembers that an enabled user was disabled", () => {
+    const disabled = { ...user("ada", { disabled: true }), metadata: { name: "ada", generation: 2 } };
+    const enabled = { ...user("ada"), status: statusOf([], disabled) };
+    expect(statusOf([], enabled).disabledGeneration).to.equal(2);
+    expect(statusOf([])).not.to.have.property("disabledGeneration");
+  });
+
   it("shows the size of the shared home", () => {
     const directories = { observedAt: "2026-01-01T00:00:00Z", homes: [{ name: "ada", usedBytes: 1536 }] };
     expect(statusOf([node(applied, "True", { home, directories })])).to.include({

@@ -36,6 +36,9 @@ spec:
             # The front door sets the X-Forwarded headers.
             - --no-x-forward
             - --log-level=warn
+            {{- if .Values.clusterOs.config.subdomainHost }}
+            - --host-routing
+            {{- end }}
             {{- range .Values.proxy.chp.extraCommandLineFlags }}
             - {{ quote . }}
             {{- end }}

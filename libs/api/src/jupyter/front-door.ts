@@ -52,6 +52,12 @@ export const JupyterTls = z
       .describe(
         "The name that users open. The certificate must cover it, and your DNS must point it at nodes.",
       ),
+    userDomains: z
+      .boolean()
+      .optional()
+      .describe(
+        "Serves each user's server at its own name below `hostname`, so that browsers isolate it. The certificate and your DNS must also cover `*.HOSTNAME`. Logins then work only at `hostname`. Stop all servers before you change it.",
+      ),
   })
   .describe(
     "The site's own certificate. Without it, the cluster's CA issues one for cluster-os.local and the nodes' private addresses.",
@@ -71,6 +77,8 @@ export const FrontDoorSpec = z.object({
   /** Issued by the cluster's CA, and served by default. Absent if the site's certificate covers cluster-os.local. */
   cluster: CertifiedKey.extend({ ca: z.string(), caFingerprint: z.string() }).optional(),
   site: CertifiedKey.optional(),
+  /** The key, in base64, with which front doors sign browsers' addresses. Older versions neither write nor use it. */
+  addressKey: z.base64().min(1).optional(),
   /**
    * The nodes that may announce cluster-os.local, with mesh addresses. The first one whose front door
    * responds announces it.

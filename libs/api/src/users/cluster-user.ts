@@ -77,7 +77,9 @@ export const ClusterUserStatusSchema = z
       .int()
       .min(0)
       .optional()
-      .describe("The last generation in which the user was disabled. Earlier logins to JupyterHub stay invalid."),
+      .describe(
+        "The last generation in which the user was disabled. Earlier logins to JupyterHub stay invalid.",
+      ),
     conditions: listMap(
       Condition,
       ["type"],
@@ -151,6 +153,11 @@ export const ClusterUser = {
   page: {
     introduction: ["See the [guide](../guides/users.md)."],
     sections: [
+      "## Names with a dot",
+      "A namespace cannot contain a dot, so `ada.lovelace` gets `user--ada-lovelace`. If the name also has `-`, `_` or `..`, " +
+        "a hash is appended. `cluster-os kubeconfig` prints the namespace.",
+      "Add such users after every node is upgraded. An older node skips or locks them, keeps all other users, and is named " +
+        "in the condition Ready. It also rejects a config file with such a name. `SlurmCluster.spec.users` accepts no dots.",
       "## Conditions",
       {
         head: ["type", "True means"],

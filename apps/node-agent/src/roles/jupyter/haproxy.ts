@@ -35,6 +35,22 @@ const AWAY_PAGE = `<!doctype html>
 </html>
 `;
 
+/** Proves to the accounts service that a front door wrote X-Forwarded-For. Users can reach the hub without one. */
+const SIGNATURE_HEADER = "X-Cluster-Os-Signature";
+
+/** The forms that take a password. The proxy routes none of them to a user's server, which could replay a signature. */
+const SIGNED_PATHS = "^/hub/([a-z-]+|api/users/[a-z_][a-z0-9_.-]*/tokens)$";
+
+/** Response headers by which one user's server could change how a browser treats the whole origin. */
+const ORIGIN_WIDE_HEADERS = [
+  "Service-Worker-Allowed",
+  "Clear-Site-Data",
+  "Strict-Transport-Security",
+  "Alt-Svc",
+  "NEL",
+  "Report-To",
+];
+
 /** Headers by which a client could claim another address, scheme or host. */
 const UNTRUSTED_HEADERS = ["Forwarded", "X-Forwarded-Host", "X-Forwarded-Port", "X-Real-Ip", "X-Scheme"];
 
@@ -58,7 +74,7 @@ function bundle({ certificate, key }: CertifiedKey): string {
 }
 
 function config(
-  { cluster, site, backend }: FrontDoorSpec,
+  { cluster, site, backend, addressKey }: FrontDoorSpec,
   { directory, https, http, user }: Layout,
   timeouts: Timeouts,
 ): string {
@@ -101,9 +117,14 @@ function config(
     "frontend https",
     `  bind ${https} ssl alpn http/1.1 ${certificates.map((name) => `crt ${directory}/${name}`).join(" ")}`,
     serveCa,
-    ...UNTRUSTED_HEADERS.map((name) => `  http-request del-header ${name}`),
+    ...[...UNTRUSTED_HEADERS, SIGNATURE_HEADER].map((name) => `  http-request del-header ${name}`),
     "  http-request set-header X-Forwarded-For %[src]",
     "  http-request set-header X-Forwarded-Proto https",
+    addressKey &&
+      `  http-request set-header ${SIGNATURE_HEADER} %[req.fhdr(x-forwarded-for),hmac(sha256,${addressKey}),hex] if METH_POST { path_reg '${SIGNED_PATHS}' }`,
+    "  # A service worker controls its script's directory, so one at /user/NAME would control all users' servers.",
+    "  http-request deny if { req.hdr(service-worker) -m found } !{ path_reg ^/user/[^/]+/ }",
+    ...ORIGIN_WIDE_HEADERS.map((name) => `  http-response del-header ${name}`),
     "  default_backend hub",
     "",
     "backend hub",

@@ -38,7 +38,7 @@ rules:
     verbs: [list, watch]
   - apiGroups: [cluster-os.dev]
     resources: [clusterusers]
-    verbs: [get, list, watch, create]
+    verbs: [get, list, watch, create, patch]
   - apiGroups: [cluster-os.dev]
     resources: [slurmclusters]
     verbs: [get]
