@@ -1,7 +1,7 @@
 /** What a user does on the pages of the hub and of JupyterLab. */
 import { join } from "node:path";
 import { expect } from "chai";
-import type { Page } from "playwright-core";
+import type { Locator, Page } from "playwright-core";
 import { timed } from "../../support/scenario.ts";
 
 const SCREENSHOTS = join(import.meta.dirname, "../../../dist/screenshots");
@@ -37,6 +37,43 @@ export async function runInNewNotebook(page: Page, code: string): Promise<string
   await page.keyboard.press("Shift+Enter");
   const output = await notebook.locator(".jp-OutputArea-output").first().innerText();
   return output.trim();
+}
+
+/** Runs `code` in the open notebook's last cell, and returns its output once it has finished. */
+export async function runNextCell(page: Page, code: string): Promise<Locator> {
+  const cells = page.locator(".jp-NotebookPanel:visible .jp-Cell");
+  const index = await cells.last().getAttribute("data-windowed-list-index");
+  const cell = cells.and(page.locator(`[data-windowed-list-index="${index}"]`));
+  await cell.locator(".cm-content").click();
+  await page.keyboard.insertText(code);
+  await page.keyboard.press("Shift+Enter");
+  await cell.locator(".jp-InputPrompt", { hasText: /\d/ }).waitFor();
+  const output = cell.locator(".jp-OutputArea");
+  await output.locator(".jp-OutputArea-output").first().waitFor();
+  return output;
+}
+
+/** Submits the form of the setup or login page, and returns its errors. */
+export async function submitLogin(page: Page): Promise<readonly string[]> {
+  await Promise.all([page.waitForEvent("load"), page.click("#submit, #login_submit")]);
+  return page.locator("#error, .login_error").allInnerTexts();
+}
+
+export async function logIn(page: Page, name: string, password: string): Promise<readonly string[]> {
+  await page.goto(new URL("/hub/login?next=/hub/home", page.url()).href);
+  await page.fill("#username_input", name);
+  await page.fill("#password_input", password);
+  return submitLogin(page);
+}
+
+/** Returns the page's message. */
+export async function changePassword(page: Page, current: string, password: string): Promise<string> {
+  await page.goto(new URL("/hub/home", page.url()).href);
+  await page.getByRole("link", { name: "Account" }).click();
+  for (const [name, value] of Object.entries({ current, password, confirm: password }))
+    await page.fill(`#password-form [name=${name}]`, value);
+  await page.click("#password-form button");
+  return page.innerText("#changed, #error, .error");
 }
 
 /** Ends on the form of /hub/spawn. */
