@@ -108,7 +108,7 @@ describe("user: with a real API server", function () {
       input: { apiVersion: "v1", kind: "List", items: baseObjects() },
     });
     const isServed = async () =>
-      (await api.kubectl(["get", "clusterusers,slurmclusters,jupyterhubs"])).isDone;
+      (await api.kubectl(["get", "clusterusers,clustergroups,slurmclusters,jupyterhubs"])).isDone;
     await waitFor(isServed, { what: "the custom resources", timeoutMs: 120_000 });
   });
 
@@ -124,7 +124,7 @@ describe("user: with a real API server", function () {
       lab: new FakeLab(server),
       stdout: outputTo(lines),
       stderr: outputTo([]),
-      readFile: fileOf(KEY),
+      readFile: fileOf(line.startsWith("import") ? stdin : KEY),
       clock: systemClock,
       program: "cluster-os",
       pollMs: 100,
@@ -231,6 +231,46 @@ describe("user: with a real API server", function () {
     }
     await run("passwd eve --password-stdin", PASSWORD);
     expect((await links()).size).to.equal(0);
+  });
+
+  it("imports a class, and a repeat keeps its passwords and links", async () => {
+    const file = "email\nemmy.noether@example.org\nlise@example.org\neve@example.org\n";
+    const line = "import class.csv --group physics --no-wait";
+    const linked = (text: string) => text.match(/^\S+(?= +https:)/gm);
+    expect(await run(`${line} --dry-run`, file)).to.include("2 to add, 1 to keep\nNew groups: physics");
+    expect(await failure(run(line, `${file}root@example.org`))).to.include("row 5");
+    expect(await run("list")).not.to.include("emmy");
+
+    const printed = await run(line, file);
+    expect(linked(printed)).to.deep.equal(["emmy.noether", "lise"]);
+    const members = await api.kubectl(["get", "clusterusers", "-o", "jsonpath={.items[*].spec.groups[*]}"]);
+    expect(members.stdout).to.equal("physics physics physics");
+    await run("passwd lise --password-stdin", PASSWORD);
+    const passwords = await secret("user-passwords");
+    expect(await run(line, file)).to.include("no new links");
+    const link = readPasswordLinks((await secret("password-links")).data, Date.now()).get("emmy.noether");
+    expect(link?.digest).to.equal(linkDigest(/#(\S+)/.exec(printed)?.[1] ?? ""));
+    expect(linked(await run(`${line} --new-links`, file))).to.deep.equal(["emmy.noether"]);
+    expect(await secret("user-passwords")).to.deep.equal(passwords);
+  });
+
+  it("imports a removed name only after confirmation, and waits for the account", async () => {
+    await api.kubectl([
+      "create",
+      "configmap",
+      "user-ids",
+      "-n",
+      "cluster-os",
+      "--from-literal=uids=gone:10000",
+    ]);
+    expect(await failure(run("import -", "login\ngone"))).to.include("--yes");
+    const [printed] = await Promise.all([
+      run("import - --yes -o json", "login\ngone"),
+      report("gone", 1, "True", "Applied"),
+    ]);
+    expect(JSON.parse(printed)).to.have.nested.property("users[0].action", "restore");
+    await report("gone", 1, "False", "AccountFailed");
+    expect(await failure(run("import -", "login\ngone"))).to.include("not ready; gone: n-a: full");
   });
 
   it("issues a setup code only while there is no administrator", async () => {

@@ -49,7 +49,7 @@ function fromRfc4716(body: string): string | undefined {
   const comment = /Comment:(.*)/i.exec(text.slice(0, start))?.[1]?.replaceAll(/["“”]/g, "") ?? "";
   // A DSA key is converted so that it gets its own message.
   if (type !== "ssh-dss" && !isKeyData(type, data)) return undefined;
-  return normalizeSshKeys([`${type} ${data} ${comment}`])[0];
+  return normalizeSshKeys([`${type} ${data} ${comment.normalize()}`])[0];
 }
 
 function fromPem(label: string, body: string): string | undefined {

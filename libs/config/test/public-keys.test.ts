@@ -65,7 +65,7 @@ describe("public keys as users send them", () => {
     ["SHA256:secret", "is a fingerprint"],
   ] as const) {
     it(`rejects without quoting: ${problem}`, () => {
-      expect(readPublicKeys(Buffer.from(text, "utf16le")).problem?.replace("stay secret", ""))
+      expect(readPublicKeys(Buffer.from(text, "utf16le")).problem)
         .to.include(problem)
         .and.not.match(/secret|AAAA/);
     });

@@ -7,14 +7,16 @@ export function userCommand(stdin: () => Input): Command {
   return {
     name: "user",
     usage:
-      "add | list | disable | enable | remove | passwd | link | setup-code [NAME] [--ssh-key FILE] [--admin] [--full-name TEXT] [--uid N] " +
-      "[--home-quota SIZE] [--ask-password] [--password-stdin] [--delete] [--no-wait] [-o json]",
+      "add | import | list | disable | enable | remove | passwd | link | setup-code [NAME | FILE] [--ssh-key FILE] [--admin] [--full-name TEXT] [--uid N] " +
+      "[--home-quota SIZE] [--ask-password] [--password-stdin] [--delete] [--group NAME] [--dry-run] [--new-links] [--yes] [--no-wait] [-o json]",
     summary: "add, list, disable and remove users, and set their passwords",
     details: [
       "Run it as root on a server. A user has the same account and UID on every node.",
       "With JupyterHub, `add` prints a one-time link unless you give a password.",
       "",
       "add NAME            create a user; a name that was removed gets its old UID and files",
+      "import FILE         add the people in a CSV file (at most 500 people and 256 KiB), and print their links;",
+      "                    columns: user name or email, and optionally full name, group and ssh key",
       "list                show all users",
       "disable NAME        refuse new logins; open sessions and jobs continue",
       "enable NAME         allow logins again",
@@ -23,7 +25,7 @@ export function userCommand(stdin: () => Input): Command {
       "link NAME           print a one-time link at which the user sets a password; needs JupyterHub",
       "setup-code          print a new code that creates the first administrator in the browser",
       "",
-      "--ssh-key FILE      add: the public keys in FILE; can be repeated",
+      "--ssh-key FILE      add: the public keys in FILE, in OpenSSH, PuTTY or PEM format; can be repeated",
       "--admin             add: allow sudo with the password, and SSH as root with the keys",
       "--full-name TEXT    add: the person's name",
       "--uid N             add: a UID from 1000 to 59999 (default: an unused one from 10000)",
@@ -31,7 +33,11 @@ export function userCommand(stdin: () => Input): Command {
       "--ask-password      add: ask for a password",
       "--password-stdin    add, passwd: read the password from standard input",
       "--delete            passwd: delete the password",
-      "--no-wait           add, disable, enable: do not wait up to two minutes for the nodes that are up",
+      "--group NAME        import: add everyone to this group, and create it if needed; can be repeated",
+      "--dry-run           import: only show the plan",
+      "--new-links         import: replace the links that have not been used",
+      "--yes               import: do not ask for confirmation",
+      "--no-wait           add, import, disable, enable: do not wait for the nodes that are up",
       "-o, --output json   print JSON",
     ],
     async run([word, ...args], context) {

@@ -25,10 +25,10 @@ export function splitSshKeys(text: string): readonly string[] {
 /** Explains a line that starts a private key, or a public key that `unwrapKeys` could not convert. */
 export function foreignKeyProblem(line: string): string | undefined {
   if (/BEGIN [A-Z0-9 ]{0,20}PRIVATE KEY/.test(line))
-    return `this is a private key, which must stay secret; in its place, ${FIX}`;
+    return `this is a private key, which must not be shared; in its place, ${FIX}`;
   const putty = 'copy the text under "Public key for pasting into OpenSSH authorized_keys file" in PuTTYgen';
   if (line.includes("PuTTY-User-Key-File"))
-    return `this is a PuTTY private key (.ppk), which must stay secret; in its place, ${putty}`;
+    return `this is a PuTTY private key (.ppk), which must not be shared; in its place, ${putty}`;
   if (line.includes("BEGIN SSH2 PUBLIC KEY"))
     return `this public key is in the format that PuTTY saves, but is incomplete or damaged; ${putty}`;
   if (/BEGIN (RSA )?PUBLIC KEY/.test(line))

@@ -4,14 +4,18 @@ import {
   JUPYTERHUB_NAME,
   MANAGED_BY,
   NAMESPACE,
+  parseUidLedger,
   SLURM_CLUSTER_NAME,
   SlurmCluster,
+  UID_LEDGER_CONFIG_MAP,
+  UID_LEDGER_KEY,
   USER_PASSWORDS_SECRET,
   userNameOf,
   type ClusterUserObject,
   type JupyterHubObject,
   type SecretData,
   type SlurmClusterSpec,
+  type UidLedger,
 } from "@cluster-os/api";
 import type { KubeObject } from "@cluster-os/kube";
 import { resourceOfDefinition, RESOURCES } from "@cluster-os/kube/resource";
@@ -76,6 +80,20 @@ export class UserApi {
   jupyterHub(): Promise<JupyterHubObject | undefined> {
     const query = { resource: JupyterHub, name: JUPYTERHUB_NAME, timeoutSeconds: 30 };
     return waitForApi(this.#context, () => readObject<JupyterHubObject>(this.#server, query));
+  }
+
+  async ledger(): Promise<UidLedger> {
+    const found = await this.#call("read the names in use", (client) =>
+      client.find(RESOURCES.configMap, { name: UID_LEDGER_CONFIG_MAP, namespace: NAMESPACE }),
+    );
+    return parseUidLedger(found?.data?.[UID_LEDGER_KEY] ?? "");
+  }
+
+  async readSecret(name: string): Promise<SecretData> {
+    const found = await this.#call(`read the Secret ${name}`, (client) =>
+      client.find(RESOURCES.secret, { name, namespace: NAMESPACE }),
+    );
+    return found?.data ?? {};
   }
 
   /** Sets or deletes a password hash. */

@@ -33,22 +33,38 @@ export async function requireJupyterHub(api: UserApi, { program }: Context): Pro
   });
 }
 
-/** Replaces any earlier link of the user. */
+/** Replaces any earlier links of the users, in one write. The result's keys are their names. */
+export async function issueLinks(
+  api: UserApi,
+  hub: JupyterHubObject,
+  users: readonly ClusterUserObject[],
+  { clock }: Context,
+): Promise<ReadonlyMap<string, IssuedLink>> {
+  const issued = users.map((user) => ({
+    name: userNameOf(user),
+    ...newPasswordLink(user, clock.wallTime(), systemRng),
+  }));
+  await api.updateSecret("store the password links", PASSWORD_LINKS_SECRET, (data) => {
+    const links = readPasswordLinks(data, clock.wallTime());
+    for (const { name, link } of issued) links.set(name, link);
+    return passwordLinksData(links);
+  });
+  const url = jupyterHubUrl(hub.spec);
+  return new Map(
+    issued.map(({ name, token, link }) => [
+      name,
+      { passwordLink: passwordLinkUrl(url, token), passwordLinkExpiresAt: link.expiresAt },
+    ]),
+  );
+}
+
 export async function issueLink(
   api: UserApi,
   hub: JupyterHubObject,
   user: ClusterUserObject,
-  { clock }: Context,
+  context: Context,
 ): Promise<IssuedLink> {
-  const name = userNameOf(user);
-  const { token, link } = newPasswordLink(user, clock.wallTime(), systemRng);
-  await api.updateSecret(`create a link for ${name}`, PASSWORD_LINKS_SECRET, (data) =>
-    passwordLinksData(readPasswordLinks(data, clock.wallTime()).set(name, link)),
-  );
-  return {
-    passwordLink: passwordLinkUrl(jupyterHubUrl(hub.spec), token),
-    passwordLinkExpiresAt: link.expiresAt,
-  };
+  return (await issueLinks(api, hub, [user], context)).get(userNameOf(user)) as IssuedLink;
 }
 
 export function revokeLink(api: UserApi, name: string, { clock }: Context): Promise<void> {

@@ -13,6 +13,7 @@ import { parseWhole, parseWords } from "../../arguments.ts";
 import { CommandError, UsageError, type Context } from "../../command.ts";
 import { printer } from "../../output/printer.ts";
 import { UserApi } from "./api.ts";
+import { importUsers } from "./import/command.ts";
 import { readSshKeys } from "./keys.ts";
 import { describeLink, issueLink, issueSetupCode, requireJupyterHub, revokeLink } from "./links.ts";
 import { readPasswordHash, type Input } from "./password.ts";
@@ -159,6 +160,7 @@ const setupCode: Subcommand = async (args, context) => {
 
 export const SUBCOMMANDS: ReadonlyMap<string, Subcommand> = new Map([
   ["add", add],
+  ["import", importUsers],
   ["list", list],
   ["disable", setDisabled(true)],
   ["enable", setDisabled(false)],
