@@ -829,8 +829,30 @@ spec:
                         required:
                           - user
                           - message
+                    groups:
+                      description: Present if the node applied ClusterGroups. Older nodes skip them.
+                      type: object
+                      properties:
+                        problems:
+                          description: Groups that are not in the desired state on this node.
+                          maxItems: 512
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              group:
+                                type: string
+                                maxLength: 30
+                                description: Name of the group.
+                              message:
+                                type: string
+                                maxLength: 512
+                                description: What failed and how to fix it.
+                            required:
+                              - group
+                              - message
                     retained:
-                      description: Managed accounts that belong to no current user. Their UIDs are not assigned to anyone else.
+                      description: Managed accounts that belong to no current user, and deleted groups as `@NAME`. Their IDs are not assigned to anyone else.
                       maxItems: 512
                       type: array
                       items:
@@ -1037,7 +1059,37 @@ spec:
                               name:
                                 type: string
                                 maxLength: 63
-                                description: Name of the user or of the PersistentVolume.
+                                description: Name of the user, the group or the PersistentVolume.
+                              usedBytes:
+                                description: Total size of the files. Absent if the directory does not exist.
+                                type: integer
+                                minimum: 0
+                                format: int64
+                              quotaBytes:
+                                description: The quota in force. Absent if there is none.
+                                type: integer
+                                minimum: 0
+                                format: int64
+                              message:
+                                description: Why the directory is not in the desired state.
+                                type: string
+                                maxLength: 256
+                            required:
+                              - name
+                        groups:
+                          description: The project folders of groups.
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                          maxItems: 2048
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 63
+                                description: Name of the user, the group or the PersistentVolume.
                               usedBytes:
                                 description: Total size of the files. Absent if the directory does not exist.
                                 type: integer
@@ -1067,7 +1119,7 @@ spec:
                               name:
                                 type: string
                                 maxLength: 63
-                                description: Name of the user or of the PersistentVolume.
+                                description: Name of the user, the group or the PersistentVolume.
                               usedBytes:
                                 description: Total size of the files. Absent if the directory does not exist.
                                 type: integer

@@ -60,10 +60,59 @@ spec:
               type: object
               properties:
                 file:
-                  description: The text of a conda environment.yml.
+                  description: The text of a conda environment.yml or a pip requirements.txt.
                   type: string
                   minLength: 1
                   maxLength: 65536
+                includes:
+                  description: The requirements files that `file` names with -r or -c.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - path
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      path:
+                        type: string
+                        minLength: 1
+                        maxLength: 1024
+                        description: The path, relative to the folder of `file`.
+                      text:
+                        type: string
+                        maxLength: 65536
+                        description: The file's text.
+                    required:
+                      - path
+                      - text
+                uploads:
+                  description: The local packages that `cluster-os env create` or `update` has copied to the shared file system.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - path
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      sha256:
+                        type: string
+                        pattern: ^[0-9a-f]{64}$
+                        description: Checksum of the copy.
+                      fileName:
+                        type: string
+                        pattern: ^[A-Za-z0-9_][A-Za-z0-9_.+!-]{0,254}$
+                        description: File name of the wheel or archive.
+                      path:
+                        type: string
+                        minLength: 1
+                        maxLength: 1024
+                        description: The path, relative to the folder of `file`.
+                    required:
+                      - sha256
+                      - fileName
+                      - path
                 image:
                   description: An image that `cluster-os env import` has copied to the shared file system.
                   type: object
