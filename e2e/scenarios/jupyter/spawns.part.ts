@@ -1,10 +1,9 @@
 import type { JupyterProfile } from "@cluster-os/api";
 import { expect } from "chai";
-import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { eventually, timed } from "../../support/scenario.ts";
 import { WHO_AND_WHERE } from "../../support/jupyter.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 import { slurmCluster } from "../../support/slurm.ts";
-import { runAs } from "../../support/users.ts";
 import { patch } from "../../support/cluster-os.ts";
 import type { JupyterCluster } from "./cluster.ts";
 
@@ -57,28 +56,6 @@ export function spawns(cluster: JupyterCluster): void {
     await user.stop();
     const { text } = await user.page("/hub/spawn");
     expect(text).to.include("&lt;b id=").and.include("$(date) {{ 6 * 7 }}").and.not.include('<b id="bold">');
-  });
-
-  it("a full home is explained and leaves nothing behind", async () => {
-    const user = await cluster.newUser("full");
-    await patch("clusteruser", user.name, { spec: { homeQuota: "20Mi" } });
-    await eventually(
-      "the quota",
-      async () => {
-        const write =
-          "dd if=/dev/zero of=big.$$ bs=1M count=60 conv=fsync; dd if=/dev/zero of=small.$$ bs=4k count=1 conv=fsync";
-        expect((await runAs(cluster.machine, user.name, write)).stderr).to.match(
-          /small.*Disk quota exceeded/,
-        );
-      },
-      2 * MINUTE_MS,
-    );
-    for (const profile of ["pod", "slurm"]) {
-      const { isReady, message } = await user.tryStart(profile);
-      expect(isReady).to.equal(false);
-      expect(message).to.include(`/home/${user.name} is full`);
-      await cluster.expectNothingLeft(user);
-    }
   });
 
   it("a SLURM failover during a spawn ends in exactly one job, or in a reason and none", async () => {

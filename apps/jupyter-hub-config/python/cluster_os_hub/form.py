@@ -41,6 +41,8 @@ def form_options(form: Mapping[str, Sequence[str]]) -> dict[str, str]:
     if not form.get("profile"):
         return {}
     options = {"profile": form["profile"][0]}
+    if form.get("safeMode"):
+        options["safeMode"] = "true"
     for dimension in DIMENSIONS:
         if text := form.get(f"{options['profile']}.{dimension.option}", [""])[0].strip():
             options[dimension.option] = text + dimension.suffix

@@ -1,9 +1,7 @@
 """Starts a user's notebook server inside its pod or SLURM job: python -I -m cluster_os_hub.server."""
 
-import errno
 import json
 import os
-import shutil
 import signal
 import socket
 import sys
@@ -20,6 +18,19 @@ from pathlib import Path
 from typing import Any
 
 from .durable import await_majority
+from .home import (
+    SETTINGS,
+    CannotStart,
+    add_examples,
+    await_home,
+    link_folders,
+    project_folders,
+    restore_access,
+    unusable_settings,
+)
+from .launcher import terminal_command, vscode_servers, write_kernels
+from .port_proxy import allow_only_own_ports, link_variables
+from .safe_mode import FAILURE, SAFE_MODE, SAFE_MODE_NOTICE, logged_errors, retry_in_safe_mode, show_notices
 
 JOB_LOG = ".jupyter/slurm-server.log"
 #: The hub's timeout multiplier.
@@ -27,33 +38,10 @@ TIMEOUT_SCALE = float(os.environ.get("CLUSTER_OS_PATIENCE", "1"))
 #: A new user's home appears a few seconds after the account.
 HOME_SECONDS = 60 * TIMEOUT_SCALE
 REPORT_SECONDS = 300 * TIMEOUT_SCALE
+#: After this time, a start with the user's settings counts as hung. The hub waits long enough for another.
+SETTINGS_SECONDS = 120 * TIMEOUT_SCALE
 WATCH_SECONDS = 30
-
-
-class CannotStart(Exception):
-    """The message is meant for the user."""
-
-
-def check_home(home: Path, wait_seconds: float, write: bool) -> None:
-    deadline = time.monotonic() + wait_seconds
-    while not os.access(home, os.W_OK | os.X_OK):
-        if time.monotonic() >= deadline:
-            raise CannotStart(f"Your home directory {home} is missing or not yours. Ask an administrator.")
-        time.sleep(0.5)
-    if not write:
-        return
-    try:
-        with tempfile.NamedTemporaryFile(dir=home, prefix=".jupyter-check-") as file:
-            file.write(bytes(65536))
-            file.flush()
-            os.fsync(file.fileno())
-    except OSError as error:
-        if error.errno in (errno.EDQUOT, errno.ENOSPC):
-            raise CannotStart(
-                f"Your home directory {home} is full. Delete files over SSH, "
-                "or ask an administrator for more space."
-            ) from None
-        raise CannotStart(f"Cannot write to {home}: {error.strerror}. Ask an administrator.") from None
+SHARED = Path("/shared")
 
 
 def user_environment(environ: Mapping[str, str]) -> dict[str, str]:
@@ -65,17 +53,13 @@ def user_environment(environ: Mapping[str, str]) -> dict[str, str]:
     }
     if "SLURM_JOB_ID" in kept:
         kept["NOTEBOOK_JOB_ID"] = kept["SLURM_JOB_ID"]
-    # The tree comes last, so that python3 in a job is the node's, which has mpi4py.
-    path = f"{environ.get('PATH', '/usr/local/bin:/usr/bin:/bin')}:{sys.prefix}/bin"
+    # python and pip are the default kernel's. /etc/profile.d restores this in login shells.
+    kernel = f"{sys.prefix}/kernel/bin"
+    if "HOME" in environ and SAFE_MODE not in environ:
+        kernel += f":{environ['HOME']}/.local/share/cluster-os/python/_default/3.{sys.version_info.minor}/bin"
+    kept["NOTEBOOK_KERNEL_PATH"] = kernel
+    path = f"{kernel}:{environ.get('PATH', '/usr/local/bin:/usr/bin:/bin')}:{sys.prefix}/bin"
     return {"LANG": "C.UTF-8", **kept, "SHELL": "/bin/bash", "PATH": path}
-
-
-def terminal_command(in_job: bool) -> list[str]:
-    """Without SLURM_JOB_ID, srun allocates nodes as it does after an SSH login."""
-    hidden = ("SLURM_JOB_ID", "JUPYTERHUB_API_TOKEN", "JPY_API_TOKEN")
-    # In a pod, /etc/profile would drop the tree from PATH.
-    shell = ["/bin/bash", "--login"] if in_job else ["/bin/bash"]
-    return ["/usr/bin/env", *(f"--unset={name}" for name in hidden), *shell]
 
 
 def ask_hub(path: str, body: object = None) -> tuple[int, Any]:
@@ -121,87 +105,109 @@ def claim_port() -> None:
 
 def log_to(path: Path) -> None:
     path.parent.mkdir(mode=0o700, exist_ok=True)
-    log = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_APPEND, 0o600)
+    # The user may have put a pipe or a link there.
+    path.unlink(missing_ok=True)
+    log = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_APPEND, 0o600)
     os.dup2(log, 1)
     os.dup2(log, 2)
     os.close(log)
 
 
-def add_examples(home: Path) -> None:
-    """Only on the first start, so that a user can delete them."""
-    done = home / ".jupyter/examples-added"
-    with suppress(OSError):
-        if not done.exists():
-            done.parent.mkdir(mode=0o700, exist_ok=True)
-            done.touch()
-            shutil.copytree(
-                Path(sys.prefix, "share/examples"), home / "examples", copy_function=shutil.copyfile
-            )
-
-
-def watch(app_class: Any) -> None:
+def watch(app: Any) -> None:
     """Keeps a computing kernel from being culled, and stops a server that the hub has abandoned."""
     refusals = 0
     while refusals < 2:
         time.sleep(WATCH_SECONDS)
         refusals = refusals + 1 if ask_hub("/user")[0] == 403 else 0
-        # The server's thread may not have created these yet, or may be changing them.
+        # The server's thread may be changing these.
         with suppress(AttributeError, KeyError, RuntimeError):
-            app = app_class.instance() if app_class.initialized() else None
-            if app and any(
-                kernel["execution_state"] == "busy" for kernel in app.kernel_manager.list_kernels()
-            ):
+            if any(kernel["execution_state"] == "busy" for kernel in app.kernel_manager.list_kernels()):
                 app.web_app.settings["busy_kernel_last_activity"] = datetime.now(UTC)
-    print("The hub has revoked this server's token, so the server stops.", file=sys.stderr)
+    with suppress(OSError):
+        print("The hub has revoked this server's token, so the server stops.", file=sys.stderr)
     os.kill(os.getpid(), signal.SIGTERM)
 
 
-def prepare(in_job: bool) -> None:
-    home, is_trial = Path(os.environ["HOME"]), os.environ["JUPYTERHUB_SERVER_NAME"] != ""
-    check_home(home, HOME_SECONDS, write=not is_trial)
-    if is_trial:
-        # A trial borrows a user's account and must leave no files in that user's home.
-        home = Path(tempfile.mkdtemp(prefix="jupyter-trial-"))
-    environment = user_environment(os.environ)
+def prepare(in_job: bool, scratch: Path) -> list[str]:
+    """Sets up the home, the environment and the log. Returns notices for the user."""
+    home = Path(os.environ["HOME"])
+    await_home(home, HOME_SECONDS)
+    if os.environ["JUPYTERHUB_SERVER_NAME"] != "":
+        # A trial borrows a user's account, and must neither change nor depend on that user's files.
+        home = Path(tempfile.mkdtemp(dir=scratch))
+    notices, unusable = restore_access(home), unusable_settings(home)
+    notices += unusable.values()
+    os.environ.update(HOME=str(home), JUPYTERHUB_ROOT_DIR=str(home), JUPYTER_RUNTIME_DIR=str(scratch))
+    environment = user_environment(os.environ) | link_variables(os.environ["JUPYTERHUB_SERVICE_PREFIX"])
+    if failure := environment.pop(FAILURE, None):
+        notices.append(failure)
+    if SAFE_MODE in environment:
+        notices.append(SAFE_MODE_NOTICE)
+        environment["PYTHONNOUSERSITE"] = "1"
+    for variable in SETTINGS if SAFE_MODE in environment else unusable:
+        environment[variable] = tempfile.mkdtemp(dir=scratch)
     os.environ.clear()
-    os.environ.update(environment, HOME=str(home), JUPYTER_RUNTIME_DIR=tempfile.mkdtemp(prefix="jupyter-"))
+    os.environ.update(environment)
     os.chdir(home)
-    if in_job:
-        log_to(home / JOB_LOG)
-    add_examples(home)
+    # A second attempt inherits the log.
+    if in_job and not failure:
+        log_to(scratch / "server.log")
+        if "JUPYTER_CONFIG_DIR" not in unusable:
+            with suppress(OSError):
+                log_to(home / JOB_LOG)
+    if not unusable:
+        add_examples(home)
+    link_folders(home, SHARED, project_folders(SHARED, os.getgroups()))
+    return notices
+
+
+def arguments(in_job: bool, environments: Path, scratch: Path) -> list[str]:
+    terminal = terminal_command(in_job, SAFE_MODE in os.environ, TIMEOUT_SCALE)
+    return [
+        "--ServerApp.port_retries=0",
+        # Every user of a node could read a kernel's output from a TCP port on loopback.
+        "--KernelManager.transport=ipc",
+        f"--MappingKernelManager.kernel_info_timeout={60 * TIMEOUT_SCALE}",
+        f"--ServerApp.terminado_settings={ {'shell_command': terminal}!r}",
+        f"--ServerProxy.servers={vscode_servers(environments, scratch, TIMEOUT_SCALE)!r}",
+        "--ServerApp.contents_manager_class=cluster_os_hub.contents.Contents",
+        "--ContentsManager.allow_hidden=True",
+        "--FileContentsManager.always_delete_dir=True",
+        # The tree is read-only, and many clusters have no route to the internet.
+        "--LabApp.extension_manager=readonly",
+        "--LabApp.check_for_updates_class=jupyterlab.NeverCheckForUpdate",
+        "--LabApp.news_url=None",
+    ]
 
 
 def main() -> None:
-    in_job = "SLURM_JOB_ID" in os.environ
+    original, in_job = dict(os.environ), "SLURM_JOB_ID" in os.environ
+    environments = Path(os.environ["JUPYTER_PATH"]).parent
     try:
-        prepare(in_job)
+        scratch = Path(tempfile.mkdtemp(prefix="jupyter-"))
+        notices = prepare(in_job, scratch)
     except (CannotStart, OSError) as error:
         if in_job:
             report(failure=str(error))
         raise SystemExit(str(error)) from None
 
-    from jupyter_server.serverapp import ServerApp
-    from jupyterhub.singleuser import main as serve
+    from jupyterhub.singleuser.extension import JupyterHubSingleUser
 
+    allow_only_own_ports()
+    write_kernels(environments, scratch / "kernels")
+    sys.argv[1:] = arguments(in_job, environments, scratch)
     if in_job:
         if not await_majority(int(os.environ["SLURM_JOB_ID"]), TIMEOUT_SCALE):
             message = "SLURM could not store the job on a majority of its replicas. Ask an administrator."
             report(failure=message)
             raise SystemExit(message)
         claim_port()
-    threading.Thread(target=watch, args=(ServerApp,), daemon=True).start()
-    sys.argv[1:] = [
-        "--ServerApp.port_retries=0",
-        # Every user of a node could read a kernel's output from a TCP port on loopback.
-        "--KernelManager.transport=ipc",
-        f"--MappingKernelManager.kernel_info_timeout={60 * TIMEOUT_SCALE}",
-        f"--ServerApp.terminado_settings={ {'shell_command': terminal_command(in_job)}!r}",
-        # The tree is read-only, and many clusters have no route to the internet.
-        "--LabApp.extension_manager=readonly",
-        "--LabApp.check_for_updates_class=jupyterlab.NeverCheckForUpdate",
-        "--LabApp.news_url=None",
-    ]
-    serve()
+    with logged_errors() as errors, retry_in_safe_mode(original, SETTINGS_SECONDS, errors):
+        app = JupyterHubSingleUser.initialize_server(argv=sys.argv[1:])
+        app.kernel_spec_manager.kernel_dirs.append(str(scratch / "kernels"))
+        show_notices(app, notices + errors)
+    threading.Thread(target=watch, args=(app,), daemon=True).start()
+    app.start()
 
 
 if __name__ == "__main__":

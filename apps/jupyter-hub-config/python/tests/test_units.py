@@ -1,7 +1,4 @@
-import errno
-import os
 import re
-import resource
 from types import SimpleNamespace
 
 import nbformat
@@ -12,7 +9,6 @@ from cluster_os_hub.backend import SpawnFailure
 from cluster_os_hub.config import read_config
 from cluster_os_hub.pod_spawner import unscheduled_progress
 from cluster_os_hub.profiles import summary
-from cluster_os_hub.server import CannotStart, check_home
 from cluster_os_hub.slurm_rest import Job
 from cluster_os_hub.slurm_spawner import NO_PACKAGE, job_progress
 from cluster_os_hub.spawner import pause_seconds
@@ -34,32 +30,6 @@ def test_a_broken_config_file_is_named(tmp_path):
     (tmp_path / "config.json").write_text('{"version": 2}')
     with pytest.raises(SystemExit, match=r"config\.json"):
         read_config(tmp_path / "config.json")
-
-
-@pytest.mark.parametrize("number", [errno.EDQUOT, errno.ENOSPC])
-def test_a_full_home(tmp_path, monkeypatch, number):
-    def fail(file):
-        raise OSError(number, os.strerror(number))
-
-    monkeypatch.setattr(os, "fsync", fail)
-    with pytest.raises(CannotStart, match="is full"):
-        check_home(tmp_path, 0, write=True)
-    assert list(tmp_path.iterdir()) == []
-
-
-def test_a_home_that_takes_only_part_of_a_write(tmp_path):
-    limits = resource.getrlimit(resource.RLIMIT_FSIZE)
-    resource.setrlimit(resource.RLIMIT_FSIZE, (4096, limits[1]))
-    try:
-        with pytest.raises(CannotStart):
-            check_home(tmp_path, 0, write=True)
-    finally:
-        resource.setrlimit(resource.RLIMIT_FSIZE, limits)
-
-
-def test_a_missing_home(tmp_path):
-    with pytest.raises(CannotStart, match="is missing"):
-        check_home(tmp_path / "absent", 0, write=False)
 
 
 def test_a_pod_that_fits_nowhere_waits_briefly_and_then_fails():
