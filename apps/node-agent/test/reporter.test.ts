@@ -125,6 +125,23 @@ describe("reporter", () => {
     expect(kube.status?.storage).to.deep.equal(storage);
   });
 
+  it("still reports the mounted environments to a CRD that lacks buildsSources", async () => {
+    const environments = { images: [], buildsSources: true };
+    others = [{ name: "environments", status: { environments }, conditions: [] }];
+    const older = {
+      readNode: () => kube.readNode(),
+      applyStatus: async (status: ClusterNodeStatus) => {
+        if (!status.environments?.buildsSources) return kube.applyStatus(status);
+        throw new KubeError(".status.environments.buildsSources: field not declared", { status: 500 });
+      },
+    };
+    await reporter.round(older, signal);
+    expect(kube.status?.environments).to.deep.equal({ images: [] });
+    now += 60_000;
+    await reporter.round(kube, signal);
+    expect(kube.status?.environments).to.deep.equal(environments);
+  });
+
   it("shows the condition Ready in the round after it is set", async () => {
     const shown: unknown[] = [];
     reporter = start({ showReady: async (ready?: { status: string }) => shown.push(ready?.status) });

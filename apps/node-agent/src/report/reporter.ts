@@ -50,8 +50,8 @@ const STALE_MS = 30_000;
 /** A role's status that the API server rejected is sent again after this time. The CRD may have been upgraded by then. */
 const REJECTED_MS = 30_000;
 
-/** What can be left out of the status. Storage first loses only its newer fields, because the operator needs the rest. */
-type Part = RoleName | "capabilities" | "newer-storage";
+/** What can be left out of the status. Two roles first lose only their newer fields, because the operators need the rest. */
+type Part = RoleName | "capabilities" | "newer-storage" | "newer-environments";
 
 type ReporterKube = Pick<AgentKube, "readNode" | "applyStatus">;
 
@@ -167,12 +167,16 @@ export class Reporter {
   }
 
   #reject(part: Part): void {
-    const isFirst = part === "storage" && !this.#isRejected("newer-storage");
-    this.#rejectedAt.set(isFirst ? "newer-storage" : part, this.#options.clock.now());
+    const newer = part === "storage" || part === "environments" ? (`newer-${part}` as const) : part;
+    this.#rejectedAt.set(this.#isRejected(newer) ? part : newer, this.#options.clock.now());
   }
 
   #withoutRejected(role: RoleReport): RoleReport {
     if (this.#isRejected(role.name)) return { ...role, status: undefined };
+    if (role.status?.environments && this.#isRejected("newer-environments")) {
+      const { buildsSources: _, ...environments } = role.status.environments;
+      return { ...role, status: { environments } };
+    }
     const storage = role.status?.storage;
     return storage && this.#isRejected("newer-storage")
       ? { ...role, status: { storage: releasedStorage(storage) } }
