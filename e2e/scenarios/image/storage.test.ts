@@ -63,6 +63,8 @@ describe("shared storage on the disk image", function () {
   this.bail(false);
 
   before("a node boots", async () => {
+    // A filtered run reuses a kept PC.
+    if (await pc.isOn()) return;
     await pc.reset({ file: built("cluster-os-node.qcow2", "image"), format: "qcow2" });
     await pc.powerOn({ seed: await makeSeed(site) });
     await pc.untilSsh();
@@ -149,7 +151,7 @@ describe("shared storage on the disk image", function () {
     await runAs(
       "0",
       "echo results >/shared/backed-up; sync /shared/backed-up",
-      "truncate --size 1G /var/tmp/disk",
+      "truncate --size 2G /var/tmp/disk",
       'cluster-os backup setup "$(losetup --find --show /var/tmp/disk)"',
     );
     await pc.run("cluster-os", "backup", "now");

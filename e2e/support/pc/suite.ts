@@ -11,6 +11,8 @@ export function usePcs(suite: Mocha.Suite, site: Site, pcs: readonly Pc[]): void
     const test = this.currentTest;
     if (test === undefined) return;
     console.log(`        (test time: ${((test.duration ?? 0) / 1000).toFixed(0)} s)`);
+    // Mocha prints errors at the end, which can be an hour later.
+    if (test.err) console.log(test.err.message);
     for (const pc of pcs) {
       if (!(await pc.isOn())) continue;
       await pc.screenshot(`after-test-${suite.tests.indexOf(test) + 1}`);
