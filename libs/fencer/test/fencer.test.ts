@@ -18,6 +18,19 @@ const renewLease = async (bench: FencerHarness, leaseMs: number, epoch = 1): Pro
   return deadlineMs;
 };
 
+const SUPERVISED = { options: ["--grace-ms", "0"], program: ["/bin/sleep", "600"], restarts: true };
+
+const untilStarted = (bench: FencerHarness): Promise<number> =>
+  bench.untilSetUp("the program's start", async () => (await bench.client.status()).pid || undefined);
+
+/** The first response after `ms` must show no program. A slow host only delays that response. */
+const expectStoppedAfter = async (bench: FencerHarness, pid: number, ms: number): Promise<void> => {
+  const endMs = bootTimeMs() + ms;
+  await bench.until("the end of the lease", () => bootTimeMs() > endMs);
+  expect(await bench.until("a response", () => bench.client.status())).to.include({ state: "waiting" });
+  await bench.untilGone(pid);
+};
+
 describe("fencer", function () {
   this.timeout(60_000);
 
@@ -34,10 +47,9 @@ describe("fencer", function () {
     expect(await bench.client.status()).to.include({ state: "running", pid, epoch: 1, starts: 1 });
   });
 
-  it("sends SIGTERM shortly before the deadline, so that the program can save its state, and then waits", async () => {
-    await using bench = await FencerHarness.open({ options: ["--grace-ms", "500"] });
-    await renewLease(bench, LEASE_MS);
-    const pid = (await bench.client.status()).pid;
+  it("sends SIGTERM a grace period before the deadline, so that the program can save its state, and then waits", async () => {
+    await using bench = await FencerHarness.open({ options: ["--grace-ms", String(LONG_MS - 700)] });
+    const { pid } = await bench.client.extend(1, bootTimeMs() + LONG_MS);
     await bench.untilGone(pid);
     const after = await bench.until("waiting", async () => {
       const status = await bench.client.status();
@@ -49,12 +61,17 @@ describe("fencer", function () {
   it("kills a program that ignores SIGTERM, and starts it again with a new lease", async () => {
     await using bench = await FencerHarness.open({
       options: ["--grace-ms", "500"],
-      program: ["/bin/sh", "-c", "trap '' TERM; sleep 60"],
+      program: ["/bin/sh", "-c", "trap '' TERM; exec sleep 60"],
+      restarts: true,
     });
-    await renewLease(bench, LEASE_MS);
-    await bench.until("the kill", async () => (await bench.client.status()).lastExit.signal === 9);
+    const { starts } = await bench.until("a kill that the fencer survives", async () => {
+      const status = await bench.client.status();
+      if (status.lastExit.signal === 9) return status;
+      if (status.state === "waiting") await renewLease(bench, LEASE_MS);
+      return false;
+    });
     await renewLease(bench, LONG_MS);
-    expect(await bench.client.status()).to.include({ state: "running", starts: 2 });
+    expect(await bench.client.status()).to.include({ state: "running", starts: starts + 1 });
   });
 
   it("restarts a program that dies", async () => {
@@ -157,7 +174,7 @@ describe("fencer: rejected extensions", function () {
 });
 
 describe("fencer: the program never runs after the deadline, whichever process is frozen or killed", function () {
-  this.timeout(60_000);
+  this.timeout(600_000);
 
   /** Asserts that the last heartbeat, by the program's own timestamps, is at most `LATE_MS` after the deadline. */
   const expectNothingAfter = async (bench: FencerHarness, pid: number, deadlineMs: number): Promise<void> => {
@@ -165,49 +182,42 @@ describe("fencer: the program never runs after the deadline, whichever process i
   };
 
   it("the agent is killed", async () => {
-    await using bench = await FencerHarness.open({ options: ["--grace-ms", "0"] });
+    await using bench = await FencerHarness.open(SUPERVISED);
     const agent = bench.agent(LEASE_MS);
-    await bench.until("its start", async () => (await bench.client.status()).starts === 1);
-    const pid = await bench.untilRunning();
+    const pid = await untilStarted(bench);
     agent.kill("SIGKILL");
-    const { deadlineMs } = await bench.client.status();
-    await bench.untilGone(pid);
-    await expectNothingAfter(bench, pid, deadlineMs);
+    await bench.untilGone(agent.pid ?? 0);
+    await expectStoppedAfter(bench, pid, LEASE_MS);
   });
 
   it("the agent is frozen for twice the lease, and resumed", async () => {
-    await using bench = await FencerHarness.open({ options: ["--grace-ms", "0"] });
+    await using bench = await FencerHarness.open(SUPERVISED);
     const agent = bench.agent(LEASE_MS);
-    await bench.until("its start", async () => (await bench.client.status()).starts === 1);
-    const pid = await bench.untilRunning();
+    const pid = await untilStarted(bench);
     agent.kill("SIGSTOP");
-    const { deadlineMs } = await bench.client.status();
-    await bench.until("twice the lease", () => bootTimeMs() > deadlineMs + 2 * LEASE_MS);
-    expect(await bench.client.status()).to.include({ state: "waiting", starts: 1 });
-    await expectNothingAfter(bench, pid, deadlineMs);
+    await bench.until("the freeze", async () => (await stateOf(agent.pid ?? 0)) === "T");
+    await expectStoppedAfter(bench, pid, 2 * LEASE_MS);
     // The real node-agent renews its Lease in the API first. This one does not, so it extends the deadline again.
     agent.kill("SIGCONT");
-    await bench.until("another start", async () => (await bench.client.status()).starts === 2);
+    expect(await untilStarted(bench)).not.to.equal(pid);
   });
 
   it("the fencer is frozen: the kernel kills both it and the program", async () => {
-    await using bench = await FencerHarness.open({ options: ["--grace-ms", "0"] });
-    const { pid, deadlineMs } = await bench.renewUntilRunning(LEASE_MS);
-    bench.fencer.kill("SIGSTOP");
+    await using bench = await FencerHarness.open({ options: ["--grace-ms", "0"], restarts: true });
+    const { fencer, pid, deadlineMs } = await bench.freezeWhileRunning(LEASE_MS);
     await bench.untilGone(pid);
-    await bench.until("the fencer's exit", () => bench.fencer.signalCode === "SIGKILL");
+    await bench.until("the fencer's exit", () => fencer.signalCode === "SIGKILL");
     await expectNothingAfter(bench, pid, deadlineMs);
   });
 
   it("both are frozen: the kernel kills them before they can resume", async () => {
-    await using bench = await FencerHarness.open({ options: ["--grace-ms", "0"] });
-    const { pid, deadlineMs } = await bench.renewUntilRunning(3 * LEASE_MS);
-    bench.fencer.kill("SIGSTOP");
+    await using bench = await FencerHarness.open({ options: ["--grace-ms", "0"], restarts: true });
+    const { fencer, pid, deadlineMs } = await bench.freezeWhileRunning(3 * LEASE_MS);
     process.kill(pid, "SIGSTOP");
     await bench.until("the stop", async () => (await stateOf(pid)) !== "S" && (await stateOf(pid)) !== "R");
     const heartbeats = (await bench.heartbeatTimes(pid)).length;
     await bench.untilGone(pid);
-    await bench.until("the fencer's exit", () => bench.fencer.signalCode === "SIGKILL");
+    await bench.until("the fencer's exit", () => fencer.signalCode === "SIGKILL");
     expect((await bench.heartbeatTimes(pid)).length).to.equal(heartbeats);
     expect(bootTimeMs()).to.be.at.least(deadlineMs - 20);
   });

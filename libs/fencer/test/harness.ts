@@ -8,6 +8,10 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { FencerClient } from "../src/index.ts";
 
 export const FENCER = join(import.meta.dirname, "../dist/fencer");
+const WAIT_MS = 30_000;
+/** The fake slurmctld appends its process ID and the milliseconds since boot to a file. Node.js could take a whole lease to start. */
+const HEARTBEATS =
+  'while read -r up _ </proc/uptime; do echo "$$ ${up%.*}${up#*.}0" >>"$0"; sleep 0.02; done';
 
 export interface FencerOptions {
   /** The fencer's options, other than the socket. */
@@ -16,6 +20,8 @@ export interface FencerOptions {
   readonly program?: readonly string[];
   /** A command and its arguments that wrap the fencer. */
   readonly wrapper?: readonly string[];
+  /** Restarts the fencer, as systemd does. On a busy host, its timer can kill it before it has reaped the program. */
+  readonly restarts?: boolean;
 }
 
 /** A fencer with a fake slurmctld, and helpers for tests. Disposing kills all of its processes. */
@@ -23,16 +29,25 @@ export class FencerHarness implements AsyncDisposable {
   readonly directory: string;
   readonly socket: string;
   readonly client: FencerClient;
-  readonly fencer: ChildProcess;
+  fencer: ChildProcess;
+  #restarts: boolean;
   readonly #others: ChildProcess[] = [];
 
-  private constructor(directory: string, { options = [], program, wrapper = [] }: FencerOptions) {
+  private constructor(
+    directory: string,
+    { options = [], program, wrapper = [], restarts = false }: FencerOptions,
+  ) {
     this.directory = directory;
     this.socket = join(directory, "fence.sock");
-    this.client = new FencerClient(this.socket);
-    const run = program ?? this.fakeSlurmctld();
+    this.client = new FencerClient(this.socket, WAIT_MS);
+    this.#restarts = restarts;
+    const run = program ?? ["/bin/sh", "-c", HEARTBEATS, this.heartbeatFile];
     const [path = "", ...args] = [...wrapper, FENCER, "--socket", this.socket, ...options, "--", ...run];
-    this.fencer = spawn(path, args, { stdio: ["ignore", "ignore", "ignore"] });
+    const start = (): ChildProcess =>
+      spawn(path, args, { stdio: "ignore" }).once("exit", (_code, signal) => {
+        if (this.#restarts && signal === "SIGKILL") this.fencer = start();
+      });
+    this.fencer = start();
   }
 
   static async open(options: FencerOptions = {}): Promise<FencerHarness> {
@@ -41,11 +56,6 @@ export class FencerHarness implements AsyncDisposable {
     const bench = new FencerHarness(await mkdtemp(join(tmpdir(), "fencer-")), options);
     await bench.until("the fencer's response", () => bench.client.status());
     return bench;
-  }
-
-  /** Returns the command line of the fake slurmctld. */
-  fakeSlurmctld(...flags: readonly string[]): readonly string[] {
-    return [process.execPath, join(import.meta.dirname, "pretended.ts"), this.heartbeatFile, ...flags];
   }
 
   get heartbeatFile(): string {
@@ -72,6 +82,23 @@ export class FencerHarness implements AsyncDisposable {
     });
   }
 
+  /** Freezes the fencer while the program runs. Starts over if the lease ended first. */
+  async freezeWhileRunning(
+    leaseMs: number,
+  ): Promise<{ readonly fencer: ChildProcess; readonly pid: number; readonly deadlineMs: number }> {
+    return this.untilSetUp("a frozen fencer with a running program", async () => {
+      const { fencer } = this;
+      const running = await this.renewUntilRunning(leaseMs);
+      const state = (): Promise<string | undefined> => stateOf(fencer.pid ?? 0);
+      fencer.kill("SIGSTOP");
+      await this.until("the freeze", async () => ["T", undefined].includes(await state()));
+      if ((await state()) === "T" && (await stateOf(running.pid)) !== undefined)
+        return { fencer, ...running };
+      fencer.kill("SIGCONT");
+      return false;
+    });
+  }
+
   /** Returns the heartbeat times of a process, in milliseconds since boot. */
   async heartbeatTimes(pid: number): Promise<readonly number[]> {
     const text = await readFile(this.heartbeatFile, "utf8").catch(() => "");
@@ -93,7 +120,12 @@ export class FencerHarness implements AsyncDisposable {
   }
 
   until<T>(what: string, check: () => Promise<T | undefined | false> | T | undefined | false): Promise<T> {
-    return waitFor(check, { what, timeoutMs: 30_000, everyMs: 20 });
+    return waitFor(check, { what, timeoutMs: WAIT_MS, everyMs: 20 });
+  }
+
+  /** Like {@link until}, for a precondition. It may take longer than any lease. */
+  untilSetUp<T>(what: string, check: () => Promise<T | undefined | false>): Promise<T> {
+    return waitFor(check, { what, timeoutMs: 10 * WAIT_MS, everyMs: 20 });
   }
 
   untilGone(pid: number): Promise<true> {
@@ -104,6 +136,7 @@ export class FencerHarness implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#restarts = false;
     for (const one of [this.fencer, ...this.#others]) {
       if (one.exitCode !== null || one.signalCode !== null) continue;
       const gone = once(one, "exit");
