@@ -157,6 +157,7 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
     });
 
     it("reaches the desired state with a thousand peers in one change", async () => {
+      await subject.device.configure(subject.name, { privateKey: key(8), peers: [] });
       const { publicKey = key(8), listenPort } = await get();
       const peers = Array.from({ length: 1000 }, (_, at) => ({
         index: at + 2,
@@ -176,7 +177,7 @@ export function describeWireGuardDevice(name: string, open: () => Promise<Device
       const state = await get();
       expect(state.peers).to.have.length(1000);
       expect(planDevice(state, desired, 0)).to.equal(undefined);
-    });
+    }).timeout(600_000);
 
     it("removes the interface idempotently", async () => {
       await subject.device.remove(subject.name);

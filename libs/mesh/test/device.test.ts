@@ -1,3 +1,4 @@
+import { Timeouts } from "@cluster-os/std";
 import { InMemoryWireGuard } from "../src/index.ts";
 import { UserspaceWireGuard } from "../src/drivers/index.ts";
 import { describeWireGuardDevice } from "./device.contract.ts";
@@ -15,7 +16,9 @@ else {
   after(() => lan?.[Symbol.asyncDispose]());
   describeWireGuardDevice("wireguard-go", async () => {
     lan = await Lan.open(1, await buildWireGuardGo());
-    const device = new UserspaceWireGuard({ socketFolder: SOCKET_DIRECTORY, publicKeyOf });
+    // The contract is about results, not speed, so only mocha's timeout ends a request.
+    const timeouts = new Timeouts(1000);
+    const device = new UserspaceWireGuard({ socketFolder: SOCKET_DIRECTORY, publicKeyOf, timeouts });
     return { device, name: lan.machines[0]?.device ?? "" };
   });
 }

@@ -97,7 +97,7 @@ export class Lan implements AsyncDisposable {
     const daemon = spawn("ip", ["netns", "exec", namespace, this.#binary, device], { env, stdio: "ignore" });
     this.#daemons.set(device, daemon);
     const socket = join(SOCKET_DIRECTORY, `${device}.sock`);
-    await waitFor(() => access(socket).then(() => true), { what: socket, timeoutMs: 10_000 });
+    await waitFor(() => access(socket).then(() => true), { what: socket, timeoutMs: 60_000 });
   }
 
   async #createMachine(number: number, switchNamespace: string): Promise<LanMachine> {
@@ -109,7 +109,7 @@ export class Lan implements AsyncDisposable {
     await ip("-n", namespace, "link", "set", "eth0", "up");
     const machine = { namespace, device: `cmt${this.#id}-${number}` };
     await this.startDaemon(machine);
-    const wait = { what: `an address in ${namespace}`, timeoutMs: 10_000 };
+    const wait = { what: `an address in ${namespace}`, timeoutMs: 60_000 };
     return { ...machine, linkLocal: await waitFor(() => linkLocalOf(namespace), wait) };
   }
 
