@@ -71,9 +71,9 @@ done
 
 # A user is added while slurmdbd is down.
 kill -KILL "$(cat "$root/run/slurmdbd/slurmdbd.pid")"
-inside useradd --groups cluster-os-users bob
-slowly knows bob
-run_job bob 4 2>"$seen/without-mail"
+inside useradd --groups cluster-os-users bob.kahn
+slowly knows bob.kahn
+run_job bob.kahn 4 2>"$seen/without-mail"
 slowly has_record 4
 
 # MariaDB hangs. A reconfiguration restarts slurmctld, which then needs a response from slurmdbd or a refused connection.
@@ -89,14 +89,14 @@ slowly has_record 6
 inside scontrol reconfigure
 patiently answers
 records >"$seen/records"
-as bob seff 2 >"$seen/seff"
+as bob.kahn seff 2 >"$seen/seff"
 
 # Usage is reported only for hours that have ended, so the records are moved into the past.
 as slurm mariadb --no-defaults --skip-ssl --socket=/run/cluster-os-slurm-database/socket slurm_acct_db --execute="
   UPDATE cluster_event_table SET time_start = time_start - 9000;
   UPDATE cluster_job_table SET time_eligible = time_eligible - 7200, time_start = time_start - 7200, time_end = time_start + 60"
 inside sacctmgr --immediate rollup "$(inside date --date='-3 hours' +%FT%H:00)" "$(inside date +%FT%H:00)"
-as bob sreport --noheader --parsable2 cluster UserUtilizationByAccount start=now-4hours end=now format=login,used >"$seen/sreport"
+as bob.kahn sreport --noheader --parsable2 cluster UserUtilizationByAccount start=now-4hours end=now format=login,used >"$seen/sreport"
 
 # A user is added while slurmctld restarts: slurmdbd waits to send it the user, and it waits to register with slurmdbd.
 # A FIFO in place of a state file holds slurmctld while it is still registered, but no longer responds.

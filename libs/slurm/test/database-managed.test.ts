@@ -59,7 +59,7 @@ describe("the managed database, with the real SLURM and MariaDB", function () {
   });
 
   it("gives a new user an account", async () => {
-    expect(await result("records")).to.include("bob|users|FAILED|4:0\n");
+    expect(await result("records")).to.include("bob.kahn|users|FAILED|4:0\n");
   });
 
   it("runs jobs and restarts slurmctld while MariaDB hangs, and records the jobs afterwards", async () => {
@@ -76,7 +76,7 @@ describe("the managed database, with the real SLURM and MariaDB", function () {
 
   it("supports seff", async () => {
     expect(await result("seff"))
-      .to.include("User/Group: bob/bob\nState: FAILED (exit code 4)\n")
+      .to.include("User/Group: bob.kahn/bob.kahn\nState: FAILED (exit code 4)\n")
       .and.match(/Memory Efficiency: [\d.]+% of 100\.00 MB/);
   });
 

@@ -23,11 +23,11 @@ function filesOf(change: object): SlurmConfig["files"] {
 }
 
 const userLimits = [
-  { name: "ada", cpus: 4, gpus: 2, jobs: 2 },
+  { name: "ada.king", cpus: 4, gpus: 2, jobs: 2 },
   { name: "absent", gpus: 0 },
 ];
 const LIMITED = filesOf({ userLimits });
-const OWNERS = "1 ada\n2 ada\n3 ada";
+const OWNERS = "1 ada.king\n2 ada.king\n3 ada.king";
 
 /** sbatch's options, and the licenses or the rejection that they get. */
 const REQUESTS = Object.entries({
@@ -49,7 +49,7 @@ const REQUESTS = Object.entries({
 });
 
 const shorten = (licenses: string): string =>
-  licenses.replaceAll("user-limit.ada.", "").split(",").toSorted().join();
+  licenses.replaceAll("user-limit.ada.king.", "").split(",").toSorted().join();
 
 describe("withUserLimits", () => {
   it("runs after a site's own submission plugins", () => {
@@ -61,12 +61,14 @@ describe("withUserLimits", () => {
   });
 
   it("rejects root, a name that is not a login name, and a negative limit", () => {
-    for (const limit of [{ name: "root" }, { name: 'a"]' }, { name: "ada", cpus: -1 }])
+    for (const limit of [{ name: "root" }, { name: 'a"]' }, { name: "ada.king", cpus: -1 }])
       expect(() => filesOf({ userLimits: [limit] })).to.throw("userLimits");
   });
 
   it("recounts only the jobs of limited users", () => {
-    expect(recountArguments(limitedUsers(LIMITED), "7 ada\n7 ada\n8 grace\n")).to.include("JobId=7");
+    expect(recountArguments(limitedUsers(LIMITED), "7 ada.king\n7 ada.king\n8 grace\n")).to.include(
+      "JobId=7",
+    );
     expect(recountArguments(limitedUsers(LIMITED), "8 grace\n")).to.equal(undefined);
   });
 });
@@ -108,6 +110,6 @@ describe("users' limits and scrontab, with the real SLURM", () => {
     });
 
   it("runs a line of scrontab, and queues it again", async () => {
-    expect(await result("recurring")).to.match(/^(ada\n)+PENDING BeginTime$/);
+    expect(await result("recurring")).to.match(/^(ada\.king\n)+PENDING BeginTime$/);
   });
 });

@@ -77,4 +77,13 @@ seen["homes after the switch"] = [SHARED_HOME_FILE, HOME_SWITCH_FILE].map((file)
     `rm -rf /home/ada; install -D /dev/null ${file}; "$INFRA/systemd/libexec/create-homes"; rm ${file}; ls -A /home`,
   ),
 );
+
+// Writing the keys of ada must not touch those of ada.new.
+await apply([
+  { ...admin, name: "ada.new", uid: 2900 },
+  { ...ada, sshKeys: [`${ada.sshKeys.join()} edited`] },
+]);
+seen["a name with a dot"] = sh(
+  `echo "$PASSWORD" | ${ssh} ada.new@127.0.0.1 'stat -c %U:%G .; sudo --stdin id -un'`,
+);
 console.log(JSON.stringify(seen));

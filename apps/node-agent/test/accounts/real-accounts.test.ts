@@ -50,6 +50,10 @@ describe("accounts: with Debian's useradd, sshd and sudo", function () {
     });
   }
 
+  it("gives a name with a dot its own keys, a home and sudo", () => {
+    expect(seen["a name with a dot"]).to.equal("ada.new:ada.new\nroot");
+  });
+
   it("creates no local home during or after the switch to the shared /home", () => {
     expect(seen["homes after the switch"]).to.deep.equal(["", ""]);
   });

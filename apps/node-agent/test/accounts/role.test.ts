@@ -1,6 +1,7 @@
 import {
   encodeSecretJson,
   slurmConfigObject,
+  storedAccountList,
   USER_ACCOUNTS_KEY,
   type AccountList,
   type ListedAccount,
@@ -60,6 +61,7 @@ class TestNode {
       observe: () => Promise.resolve({ accounts: this.accounts, groups: [] }),
       act: (action) =>
         this.#unlessFailing(action.name, () => void (this.accounts = applied(this.accounts, action))),
+      changeGroup: (action) => this.#unlessFailing(action.name, () => undefined),
       writeRootKeys: () => Promise.resolve(),
       createHomes: () => this.#unlessFailing("homes", () => ++this.homeRuns > 0),
       hasLocalFiles: () => Promise.resolve(this.homeRuns >= this.filesFromRun),
@@ -99,6 +101,13 @@ class TestNode {
 describe("accounts: role", () => {
   let node: TestNode;
   beforeEach(() => void (node = new TestNode()));
+
+  it("applies names with a dot, and reports that it has read them", async () => {
+    const list = storedAccountList({ version: 1, revision: 7, accounts: [{ ...ada, name: "ada.lovelace" }] });
+    Object.assign(node.secret, { value: { data: { [USER_ACCOUNTS_KEY]: encodeSecretJson(list) } } });
+    expect(await node.pass()).to.deep.equal(["ada.lovelace"]);
+    expect(node.role.status()?.accounts).to.include({ hasDottedNames: true });
+  });
 
   it("changes nothing and blocks jobs until the API has responded", async () => {
     node.declare([bob]);

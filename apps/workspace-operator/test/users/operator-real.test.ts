@@ -2,6 +2,8 @@ import {
   AccountList,
   agentUser,
   AGENTS_GROUP,
+  ClusterGroup,
+  clusterGroupObject,
   ClusterUser,
   clusterUserObject,
   encodeSecretJson,
@@ -16,6 +18,7 @@ import {
   WORKSPACE_OPERATOR_USER,
   ClusterNode,
   SlurmCluster,
+  type ClusterGroupObject,
   type ClusterUserObject,
   type ClusterUserSpec,
 } from "@cluster-os/api";
@@ -30,6 +33,7 @@ import { createContext } from "../../src/operator.ts";
 import { addUserControllers } from "../../src/users/index.ts";
 
 const USERS = resourceOfDefinition<ClusterUserObject>(ClusterUser);
+const GROUPS = resourceOfDefinition<ClusterGroupObject>(ClusterGroup);
 const HASH = `$2b$04$${"a".repeat(53)}`;
 const inNamespace = (name: string) => ({ name, namespace: NAMESPACE });
 const until = (what: string, check: () => Promise<unknown>) =>
@@ -114,7 +118,7 @@ describe("users: the operator with its own permissions, on a real API server", f
       expect(await refusal(add(name))).to.include("reserved for a system user");
       expect(await refusal(add("fine", { loginName: name }))).to.include("reserved for a system user");
     }
-    for (const name of ["1ada", "a.b", "a".repeat(32)])
+    for (const name of ["1ada", "1.b", "a".repeat(32)])
       expect(await refusal(add(name))).to.include("must start with a lowercase letter");
   });
 
@@ -184,5 +188,41 @@ describe("users: the operator with its own permissions, on a real API server", f
     await declare([]);
     await until("the removal", async () => (await find("old_one")) === undefined);
     expect((await list())?.accounts.map(({ name }) => name)).to.deep.equal(["eve_", "ada", "bob"]);
+  });
+
+  it("publishes a name with a dot apart, and waits for a node that skips it", async () => {
+    const ready = async () => findCondition((await find("ada.lovelace"))?.status?.conditions, "Ready");
+    const report = (accounts: object) =>
+      admin.patch(
+        resourceOfDefinition(ClusterNode),
+        { name: "n-a" },
+        { status: { accounts } },
+        { subresource: "status" },
+      );
+    await add("ada.lovelace", { uid: 4000 });
+    await hasUid("ada.lovelace", 4000);
+    expect((await list())?.accounts.map(({ name }) => name))
+      .to.include("ada")
+      .and.not.include("ada.lovelace");
+    await report({ observedRevision: (await list())?.revision });
+    await until("the advice", async () => (await ready())?.message?.includes("needs an upgrade"));
+    await report({ hasDottedNames: true });
+    await until("Ready", async () => (await ready())?.status === "True");
+  });
+
+  it("publishes a group, and a user who is added again is no member", async () => {
+    expect(await refusal(admin.create(GROUPS, clusterGroupObject("sudo")))).to.include("reserved");
+    expect(await refusal(admin.create(GROUPS, clusterGroupObject("a.b")))).to.include("a group name must");
+    await admin.create(GROUPS, clusterGroupObject("lab"));
+    await add("emmy", { groups: ["lab", "sudo"] });
+    const status = async () => (await admin.get(GROUPS, { name: "lab" })).status;
+    await until("the member", async () => (await status())?.members?.includes("emmy"));
+    await until("the user's groups", async () => (await find("emmy"))?.status?.groups);
+    expect((await find("emmy"))?.status?.groups).to.deep.equal([{ name: "lab", gid: (await status())?.gid }]);
+    expect((await accountOf("emmy"))?.groups).to.deep.equal(["lab"]);
+    await admin.delete(USERS, { name: "emmy" });
+    await add("emmy");
+    await until("the account", async () => (await find("emmy"))?.status?.uid);
+    expect(await accountOf("emmy")).to.not.have.property("groups");
   });
 });
