@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import { renderManagedDatabaseConfig, withManagedDatabase } from "../src/database-managed.ts";
-import { managedClusterId, rootAccountCache } from "../src/database-state.ts";
+import { emptyAccountingCache, managedClusterId } from "../src/database-state.ts";
 import { renderConfig } from "../src/render.ts";
 import { runBefore } from "./queue.ts";
 
@@ -8,7 +8,7 @@ describe("groups, with the real SLURM and MariaDB", () => {
   const id = managedClusterId("cluster");
   const result = runBefore("groups.sh", {
     first: withManagedDatabase(renderConfig("default", {}, [])).files,
-    state: { assoc_mgr_state: rootAccountCache(), clustername: `cluster|${id}` },
+    state: { ...emptyAccountingCache(), clustername: `cluster|${id}` },
     database: {
       "slurmdbd.conf": renderManagedDatabaseConfig("munge", "cluster"),
       "managed.env": `MANAGED_CLUSTER=cluster\nMANAGED_CLUSTER_ID=${id}\nTIMEOUT_SCALE=3\n`,

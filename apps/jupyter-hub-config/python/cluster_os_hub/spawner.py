@@ -16,6 +16,7 @@ from .config import TRIAL_SERVER, Profile
 from .form import form_options, start_form
 from .pod_spawner import PodSpawner
 from .profiles import chosen_profile
+from .safe_mode import SAFE_MODE
 from .slurm_rest import SlurmRest
 from .slurm_spawner import SlurmSpawner
 from .web_client import TIMEOUT_SCALE, Unavailable, request
@@ -104,7 +105,7 @@ class ClusterSpawner(Spawner):
             ) from None
 
     async def _start(self, profile: Profile) -> str:
-        uid = await self._wait_for_account()
+        uid, groups = await self._wait_for_account()
         home = str(self.cluster.runtime.homes / self.user.name)
         environment = self.get_env() | {
             "HOME": home,
@@ -115,7 +116,9 @@ class ClusterSpawner(Spawner):
             "NOTEBOOK_CPUS": str(profile.cpus),
             "CLUSTER_OS_PATIENCE": str(TIMEOUT_SCALE),
         }
-        launch = Launch(profile, uid, home, environment)
+        if self.user_options.get("safeMode") in (True, "true"):
+            environment[SAFE_MODE] = "1"
+        launch = Launch(profile, uid, home, environment, groups)
         self.load_state({"spawner": profile.spawner})
         backend = self.backend
         assert backend is not None
@@ -139,12 +142,12 @@ class ClusterSpawner(Spawner):
             elif time.monotonic() - last_without_url > ANSWER_SECONDS:
                 raise SpawnFailure(
                     f"The server runs, but the hub cannot reach it at {progress.url}. "
-                    "Try again, or ask an administrator to check that node."
+                    "Try again in safe mode, or ask an administrator to check that node."
                 )
             await asyncio.sleep(pause_seconds(time.monotonic() - began))
 
-    async def _wait_for_account(self) -> int:
-        """The user's UID. A new account takes a few seconds to reach the nodes."""
+    async def _wait_for_account(self) -> tuple[int, dict[str, int]]:
+        """The user's UID and groups. A new account takes a few seconds to reach the nodes."""
         deadline = time.monotonic() + ACCOUNT_SECONDS
         while True:
             try:
@@ -153,7 +156,7 @@ class ClusterSpawner(Spawner):
                     raise SpawnFailure(f"The user {self.user.name} is disabled or does not exist.")
                 # A conflict on one node keeps an account from ever being ready, but the other nodes work.
                 if account.uid and (account.ready or time.monotonic() > deadline):
-                    return account.uid
+                    return account.uid, account.groups or {}
                 reason = account.message or "it is being created"
             except Unavailable as error:
                 reason = f"the accounts service is not available: {error}"
