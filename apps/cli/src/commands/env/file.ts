@@ -2,7 +2,6 @@
 import { realpath, stat } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { storageSizeText } from "@cluster-os/api";
 import { decodeConfigFile, MAX_CONFIG_FILE_BYTES } from "@cluster-os/config";
 import { readEnvironmentFile, type EnvironmentRequest, type MissingFile } from "@cluster-os/environments";
 import { CommandError, UsageError, type Context } from "../../command.ts";
@@ -85,7 +84,7 @@ async function isRequirementsFile(path: string): Promise<boolean> {
 function describePackage({ source, sizeBytes, leftOut }: LocalPackage): string {
   const names = leftOut.slice(0, MAX_LISTED).map((name) => JSON.stringify(name));
   if (leftOut.length > MAX_LISTED) names.push(`and ${leftOut.length - MAX_LISTED} more`);
-  return `Including ${source} (${storageSizeText(sizeBytes)})${names.length > 0 ? ", without " : ""}${names.join(", ")}\n`;
+  return `Including ${source} (${Math.ceil(sizeBytes / 1024)} KiB)${names.length > 0 ? ", without " : ""}${names.join(", ")}\n`;
 }
 
 function unlessEmpty<T>(list: T[]): T[] | undefined {
