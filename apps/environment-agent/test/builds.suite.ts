@@ -1,9 +1,11 @@
+import { hash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { readdir, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
 import {
   EnvironmentBuildReport,
   ENVIRONMENTS_STORE_DIRECTORY,
   environmentStorePath,
+  environmentUploadsPath,
   STORAGE_MOUNT_POINT,
   type EnvironmentBuild,
 } from "@cluster-os/api";
@@ -12,7 +14,7 @@ import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { execa } from "execa";
 import { runBuilds } from "../src/build/supervisor.ts";
-import { BUILD_USER, INPUT, OUTPUT, PROGRESS } from "../src/build/workspace.ts";
+import { BUILD_USER, INPUT, OUTPUT, PROGRESS, UPLOADS } from "../src/build/workspace.ts";
 import { digestOf, readJson, writeJson } from "../src/drivers/files.ts";
 import { unmount } from "../src/drivers/mounts.ts";
 import { emptyDisk, makeVersion, NEW, newNode } from "./node.ts";
@@ -89,6 +91,27 @@ describe("builds", () => {
       return succeed();
     }, RETRY);
     expect(lock).to.equal(`lock of ${NEW}`);
+  });
+
+  it("give the builder the local packages, and name one that is missing", async () => {
+    const sha256 = hash("sha256", "packed");
+    const uploads = [{ sha256, fileName: "mine.tar.gz" }];
+    const request = { version: 1, channels: [], dependencies: [], uploads } as const;
+    const report = await attempt(mustNotRun, { request });
+    expect(report?.message).to.contain("mine.tar.gz; run cluster-os env update science");
+    expect(report?.transient).to.equal(false);
+
+    await mkdir(environmentUploadsPath("science"), { recursive: true, mode: 0o700 });
+    await writeFile(`${environmentUploadsPath("science")}/${sha256}`, "packed");
+    const asBuilder = [`--reuid=${BUILD_USER}`, `--regid=${BUILD_USER}`, "--clear-groups"];
+    let content;
+    const read = async () => {
+      content = (await execa("setpriv", [...asBuilder, "cat", `${INPUT}/uploads/${sha256}`])).stdout;
+      return succeed();
+    };
+    await attempt(read, { request, ...RETRY });
+    expect(content).to.equal("packed");
+    expect(existsSync(UPLOADS)).to.equal(false);
   });
 
   const replacements = {

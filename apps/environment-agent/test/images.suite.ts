@@ -28,7 +28,7 @@ import {
 } from "./node.ts";
 
 const LOCAL_IMAGE = `${localDirectory(OLD)}/image.sqfs`;
-const MOUNTED = { images: [{ id: OLD, state: "Mounted" }], defaults: { science: OLD } };
+const MOUNTED = { images: [{ id: OLD, state: "Mounted" }], defaults: { science: OLD }, buildsSources: true };
 const RETIRED = { remove: [{ id: OLD, at: "2999-01-01T00:00:00Z" }] };
 
 const versionOf = (name: string) => asUser("/opt/cluster-os/run", name, "which-version");
@@ -167,7 +167,7 @@ describe("images", () => {
     const file = await open(environmentPrefix(OLD));
     expect((await settle()).images).to.deep.equal(kept);
     await file.close();
-    expect(await settle()).to.deep.equal({ images: [] });
+    expect(await settle()).to.deep.equal({ images: [], buildsSources: true });
     const paths = [environmentPrefix, localDirectory, environmentStorePath, environmentVolumePath].map(
       (path) => path(OLD),
     );

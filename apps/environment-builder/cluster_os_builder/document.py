@@ -18,7 +18,7 @@ class Document:
         self._fields = fields
 
     @classmethod
-    def read(cls, path: Path) -> "Document":
+    def read(cls, path: Path, newest: int = 1) -> "Document":
         try:
             with path.open("rb") as file:
                 content = file.read(MAX_BYTES + 1)
@@ -27,8 +27,9 @@ class Document:
             document = cls(path.name, json.loads(content))
         except (OSError, ValueError, RecursionError) as error:
             raise BuildError("InvalidRequest", f"Cannot read {path}: {error}") from error
-        if document.get("version", 1) != 1:
-            raise document.invalid("this builder reads only version 1. Upgrade cluster-os-environments")
+        if not 1 <= document.get("version", 1) <= newest:
+            known = " and ".join(f"version {number + 1}" for number in range(newest))
+            raise document.invalid(f"this builder reads only {known}. Upgrade cluster-os-environments")
         return document
 
     def invalid(self, why: str) -> BuildError:

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from .failure import BuildError
-from .lock import Package, total_size
+from .lock import Package, Source, total_size
 
 # The installed tree is about 5 times the size of the archives, and the image 1.5 times.
 EXPANSION = 7
@@ -16,7 +16,7 @@ class Limits:
     image_bytes: int
     reserve_bytes: int
 
-    def check_download(self, packages: Sequence[Package]) -> None:
+    def check_download(self, packages: Sequence[Package | Source]) -> None:
         if total_size(packages) > self.download_bytes:
             largest = sorted(packages, key=lambda package: -package.size)[:3]
             names = ", ".join(f"{package.name} ({format_size(package.size)})" for package in largest)

@@ -13,9 +13,9 @@ from .document import Document
 from .events import Events
 from .failure import classify, sanitize
 from .files import remove_tree
-from .lock import parse_lock
+from .lock import VERSION_WITH_SOURCES, parse_lock
 from .network import use_proxy
-from .request import parse_request
+from .request import read_request
 from .settings import parse_settings
 
 RESULTS = ("manifest.json", "image.sqfs", "lock.json", "lock.txt", "failure.json")
@@ -66,10 +66,12 @@ def _execute(options: Namespace, events: Events) -> dict[str, str]:
     os.environ["TMPDIR"] = str(scratch)
     try:
         if options.command == "mirror":
-            builder.mirror([parse_request(Document.read(path)) for path in options.request])
+            builder.mirror([read_request(path) for path in options.request])
             return {}
-        request = parse_request(Document.read(options.request))
-        earlier = parse_lock(Document.read(options.lock), request.variables) if options.lock else None
+        request = read_request(options.request)
+        earlier = None
+        if options.lock:
+            earlier = parse_lock(Document.read(options.lock, VERSION_WITH_SOURCES), request.variables)
         command = builder.build if options.command == "build" else builder.lock
         return {"id": command(request, earlier).id}
     finally:

@@ -7,6 +7,7 @@ from .target import PLATFORM
 
 def manifest(request: Request, lock: Lock, sha256: str, size: int, kernel: bool) -> dict[str, object]:
     python = find(lock.conda, "python")
+    by_url = {source.name for source in lock.sources if source.requested}
     return {
         "version": 1,
         "id": lock.id,
@@ -14,7 +15,7 @@ def manifest(request: Request, lock: Lock, sha256: str, size: int, kernel: bool)
         "platform": PLATFORM,
         "digest": f"sha256:{sha256}",
         "sizeBytes": size,
-        "downloadBytes": total_size(lock.packages),
+        "downloadBytes": total_size(lock.downloads),
         **({"python": python.version} if python else {}),
         "kernel": kernel,
         "variables": lock.variables,
@@ -23,7 +24,7 @@ def manifest(request: Request, lock: Lock, sha256: str, size: int, kernel: bool)
                 "name": package.name,
                 "version": package.version,
                 "source": source,
-                "requested": request.asks_for(package.name),
+                "requested": request.asks_for(package.name) or package.name in by_url,
             }
             for source, packages in (("conda", lock.conda), ("pip", lock.pip))
             for package in sorted(packages, key=lambda package: package.name)

@@ -2,8 +2,8 @@
 
 import re
 from dataclasses import dataclass
-from pathlib import PurePosixPath
-from urllib.parse import urlsplit
+from pathlib import Path, PurePosixPath
+from urllib.parse import unquote, urlsplit
 
 from pip._vendor.packaging.requirements import Requirement
 from rattler import MatchSpec
@@ -11,11 +11,17 @@ from rattler.exceptions import InvalidMatchSpecError
 
 from .document import Document
 from .failure import BuildError
+from .lock import SAFE_NAME
+from .sources import UPLOADS
+
+# The name of a requirement that is only a URL, until its metadata is known.
+UNNAMED = "unnamed-source-package"
 
 
 @dataclass(frozen=True)
 class PipSection:
     requirements: list[Requirement]
+    constraints: list[Requirement]
     index_url: str
     extra_index_urls: list[str]
     find_links: list[str]
@@ -25,8 +31,11 @@ class PipSection:
 @dataclass(frozen=True)
 class Request:
     channels: list[str]
+    added_channels: list[str]
+    replacement_channel: str
     specs: list[MatchSpec]
     pip: PipSection
+    uploads: dict[str, Path]  # by SHA256/FILE
     variables: dict[str, str]
     cuda: str
     imports: list[str]
@@ -41,18 +50,23 @@ def canonical_name(name: str) -> str:
     return re.sub(r"[-_.]+", "-", name).lower()
 
 
-def parse_request(document: Document) -> Request:
+def read_request(path: Path) -> Request:
+    document = Document.read(path)
     pip = document.child("pip")
     request = Request(
         channels=document.strings("channels"),
+        added_channels=document.strings("addedChannels"),
+        replacement_channel=document.get("replacementChannel", ""),
         specs=[_parse_spec(text) for text in document.strings("dependencies")],
         pip=PipSection(
-            requirements=[_parse_requirement(text) for text in pip.strings("requirements")],
+            requirements=[parse_requirement(text) for text in pip.strings("requirements")],
+            constraints=[parse_requirement(text) for text in pip.strings("constraints")],
             index_url=pip.get("indexUrl", ""),
             extra_index_urls=pip.strings("extraIndexUrls"),
             find_links=pip.strings("findLinks"),
             pre=pip.get("pre", False),
         ),
+        uploads=dict(_parse_upload(item, path.parent) for item in document.children("uploads")),
         variables=document.mapping("variables"),
         cuda=document.get("cuda", ""),
         imports=document.strings("imports"),
@@ -84,15 +98,34 @@ def _parse_spec(text: str) -> MatchSpec:
         ) from error
 
 
-def _parse_requirement(text: str) -> Requirement:
+def _parse_upload(item: Document, directory: Path) -> tuple[str, Path]:
+    sha256, name = item.get("sha256", ""), item.get("fileName", "")
+    if not SAFE_NAME.fullmatch(sha256) or not SAFE_NAME.fullmatch(name):
+        raise item.invalid("an upload has an invalid checksum or file name")
+    return f"{sha256}/{name}", directory / "uploads" / sha256
+
+
+def parse_requirement(text: str) -> Requirement:
     try:
-        if text.startswith(("http://", "https://", "file://")):
-            text = f"{PurePosixPath(urlsplit(text).path).name.split('-')[0]} @ {text}"
-        requirement = Requirement(text)
-        if requirement.url and not urlsplit(requirement.url).path.endswith(".whl"):
-            raise ValueError("only wheels can be installed")
-        return requirement
+        requirement = Requirement(f"{UNNAMED} @ {text}" if re.match(r"[a-z+]+://", text) else text)
+        if requirement.url:
+            _interpret_url(requirement, requirement.url)
+        return Requirement(str(requirement))
     except ValueError as error:
         raise BuildError(
             "InvalidRequest", f"{text!r} is not a pip requirement such as tqdm>=4: {error}"
         ) from error
+
+
+def _interpret_url(requirement: Requirement, link: str) -> None:
+    url, _, fragment = link.partition("#")
+    path = PurePosixPath(urlsplit(url).path)
+    if requirement.name == UNNAMED and path.suffix == ".whl":
+        requirement.name = path.name.split("-")[0]
+    options = [f"sha256={path.parent.name}"] if url.startswith(UPLOADS) else []
+    for option in filter(None, fragment.split("&")):
+        if option.startswith("extras="):
+            requirement.extras |= set(unquote(option.removeprefix("extras=")).split(","))
+        else:
+            options.append(option)
+    requirement.url = f"{url}#{'&'.join(options)}" if options else url

@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import tempfile
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 from .failure import BuildError, Reason
@@ -23,6 +24,7 @@ done
 """
 
 
+@cache
 def find_bubblewrap() -> list[str]:
     """The start of a bwrap command that works on this computer."""
     if (platform.system(), platform.machine()) != ("Linux", "x86_64"):
@@ -55,10 +57,10 @@ def require_program(name: str, package: str) -> str:
 
 @dataclass(frozen=True)
 class Sandbox:
-    bubblewrap: list[str]
     tree: Path
     prefix: str
     tmp: Path
+    inputs: Path | None = None  # read-only at /inputs
 
     def run(
         self,
@@ -87,8 +89,9 @@ class Sandbox:
             file.write(options.encode())
             file.seek(0)
             command = [
-                *self.bubblewrap,
+                *find_bubblewrap(),
                 *("--bind" if writable else "--ro-bind", str(self.tree), self.prefix),
+                *(("--ro-bind", str(self.inputs), "/inputs") if self.inputs else ()),
                 *("--bind", str(self.tmp), "/tmp", "--chdir", "/", "--args", str(file.fileno())),
                 *("/bin/bash", "-c", script, "bash", *arguments),
             ]

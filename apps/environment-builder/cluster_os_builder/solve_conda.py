@@ -2,6 +2,7 @@
 
 import asyncio
 import re
+from dataclasses import replace
 from datetime import timedelta
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -38,6 +39,26 @@ ADVICE = (
 
 def solve_conda(request: Request, network: Network, cache: Path) -> list[Package]:
     """The packages in dependency order, with the URLs of their channels, not of the mirrors."""
+    listed = [channel for channel in request.channels if channel not in request.added_channels]
+    try:
+        return _solve_in_channels(request, network, cache)
+    except BuildError as error:
+        if error.reason != "ChannelUnreachable" or listed in ([], request.channels):
+            raise
+        unreachable = error
+    # A cluster without internet may not need the default channel.
+    try:
+        return _solve_in_channels(replace(request, channels=listed, replacement_channel=""), network, cache)
+    except BuildError as error:
+        if error.reason != "Unsolvable":
+            raise
+        raise BuildError(
+            "ChannelUnreachable",
+            f"{unreachable}\nThat channel is added unless the file lists `nodefaults`. Without it:\n{error}",
+        ) from error
+
+
+def _solve_in_channels(request: Request, network: Network, cache: Path) -> list[Package]:
     sources = network.sources
     origins: dict[str, str] = {}
     for channel in request.channels + [spec.channel.base_url for spec in request.specs if spec.channel]:
@@ -66,14 +87,13 @@ def _solve(request: Request, channels: list[str], sources: Sources, cache: Path)
     specs = [_through_mirror(spec, sources) for spec in request.specs]
     if request.pip.requirements:
         specs += [MatchSpec("python"), MatchSpec("pip")]
+    gateway = Gateway(cache_dir=cache, client=_client(channels, sources), max_concurrent_requests=16)
     try:
         return asyncio.run(
             solve(
                 channels,
                 specs,
-                gateway=Gateway(
-                    cache_dir=cache, client=_client(channels, sources), max_concurrent_requests=16
-                ),
+                gateway=gateway,
                 platforms=target.SUBDIRS,
                 virtual_packages=_virtual_packages(request.cuda),
                 channel_priority=ChannelPriority.Flexible,
@@ -87,10 +107,25 @@ def _solve(request: Request, channels: list[str], sources: Sources, cache: Path)
             "ChannelUnreachable", f"A channel cannot be read: {str(error).strip()}\n{ADVICE}"
         ) from error
     except SolverError as error:
+        if request.replacement_channel and (pins := _missing_pins(specs, channels, gateway)):
+            raise BuildError(
+                "Unsolvable",
+                f"{request.replacement_channel} replaces Anaconda's `defaults` channel here, and lacks these "
+                f"exact versions or builds: {', '.join(pins)}. Remove or loosen those pins, or set "
+                f"spec.environments.defaultChannels in the ClusterConfiguration.\n{str(error).strip()}",
+            ) from error
         advice = "Check the names and the channels, or loosen the versions."
         if "__cuda" in str(error):
             advice += " For GPU packages, set `cuda` to the version that the nodes' driver supports."
         raise BuildError("Unsolvable", f"{str(error).strip()}\n{advice}") from error
+
+
+def _missing_pins(specs: list[MatchSpec], channels: list[str], gateway: Gateway) -> list[str]:
+    """All of them, because the solver stops at the first."""
+    pins = [spec for spec in specs if spec.build or re.fullmatch(r"(==)?\d[^,|]*", spec.version or "")]
+    query = gateway.query(channels, target.SUBDIRS, pins, recursive=False, channel_relations="disabled")
+    records = [record for found in asyncio.run(query) for record in found]
+    return [str(pin).rpartition("::")[2] for pin in pins if not any(map(pin.matches, records))]
 
 
 def _client(channels: list[str], sources: Sources) -> Client:

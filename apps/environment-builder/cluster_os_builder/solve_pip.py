@@ -1,25 +1,35 @@
-"""Chooses the wheels of a pip section, leaving alone what conda has installed."""
+"""Runs pip's resolver, which leaves alone what conda has installed."""
 
 import json
 import os
 import re
+import signal
+import socket
 import subprocess
 import sys
+import tempfile
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pip
+from pip._vendor.packaging.requirements import Requirement
 
 from .document import Document
 from .failure import BuildError
+from .files import remove_tree
 from .limits import format_size
-from .lock import Package
+from .lock import Package, Source
 from .network import Network
 from .request import PipSection, canonical_name
 from .settings import Settings
+from .sources import UPLOADS
 from .store import download_failed
 from .target import GLIBC_MINOR
 
-TIMEOUT_SECONDS = 3600
+# Gives the source package at a URL, and the text of its metadata.
+Describe = Callable[[str], tuple[Source, str]]
+
 PLATFORMS = [
     *(f"manylinux_2_{minor}_x86_64" for minor in range(GLIBC_MINOR, 4, -1)),
     "manylinux2014_x86_64",
@@ -27,37 +37,75 @@ PLATFORMS = [
 ]
 
 
-def solve_pip(
-    section: PipSection, python: Package, tree: Path, work: Path, settings: Settings, network: Network
-) -> list[Package]:
-    """`tree` has the conda packages, and `work` is a new directory."""
-    installed = work / "installed"
-    installed.mkdir(parents=True)
-    for name, path in {path.name: path for path in tree.glob("lib/python*/site-packages/*.*-info")}.items():
-        (installed / name).symlink_to(path)
-    # A file, because a wheel's URL can contain credentials.
-    (work / "requirements.txt").write_text("".join(f"{line}\n" for line in section.requirements))
-    limit = settings.limits.download_bytes
-    script, libraries = Path(__file__).with_name("pip_resolver.py"), Path(pip.__file__).parent.parent
-    command = [sys.executable, "-I", "-S", "-B", script, libraries, installed, python.version, limit]
-    try:
-        result = subprocess.run(
-            [*map(str, command), *_arguments(section, python, settings)],
-            cwd=work,
-            env=_environment(section, settings, work),
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            errors="replace",
-            timeout=TIMEOUT_SECONDS,
-        )
-    except subprocess.TimeoutExpired as error:
-        raise BuildError("Unsolvable", "pip found no solution in an hour. Pin more versions.") from error
-    if result.returncode != 0:
-        raise _explain(result.stdout, (work / "log").read_text(errors="replace"), limit)
-    report = Document("pip's report", json.loads((work / "report.json").read_bytes()))
-    return sorted(
-        (_wheel(item, network, limit) for item in report.children("install")), key=lambda wheel: wheel.name
-    )
+@dataclass(frozen=True)
+class Pip:
+    section: PipSection
+    python: Package
+    tree: Path  # has the conda packages
+    work: Path
+    settings: Settings
+    network: Network
+
+    def solve(
+        self, requirements: Sequence[Requirement], constraints: Sequence[Requirement], describe: Describe
+    ) -> list[Package | Source]:
+        """The wheels, then the sources."""
+        work = Path(tempfile.mkdtemp(dir=self.work))
+        (work / "installed").mkdir()
+        found = self.tree.glob("lib/python*/site-packages/*.*-info")
+        for name, path in {path.name: path for path in found}.items():
+            (work / "installed" / name).symlink_to(path)
+        # Files, because a URL can contain credentials.
+        for name, lines in (("requirements.txt", requirements), ("constraints.txt", constraints)):
+            text = "".join(f"{line}\n" for line in lines)
+            (work / name).write_text(text.replace(UPLOADS, self.network.sources.mirrored(UPLOADS)))
+        sources = self._run(work, describe)
+        report = Document("pip's report", json.loads((work / "report.json").read_bytes()))
+        remove_tree(work)
+        packages: list[Package | Source] = [
+            replace(source, requested=item.get("requested", False))
+            if (source := sources.get(item.child("download_info").get("url", "")))
+            else _wheel(item, self.network, self.settings.limits.download_bytes)
+            for item in report.children("install")
+        ]
+        return sorted(packages, key=lambda package: (isinstance(package, Source), package.name))
+
+    def _run(self, work: Path, describe: Describe) -> dict[str, Source]:
+        """Returns the sources that pip asked about, by the key that its report has in place of their URL."""
+        sources: dict[str, Source] = {}
+        ours, theirs = socket.socketpair()
+        with ours, ours.makefile("rw") as channel, self._start(work, theirs) as process:
+            try:
+                for line in channel:
+                    key = f"source:{len(sources)}"
+                    sources[key], metadata = describe(self.network.sources.as_upload(json.loads(line)))
+                    print(json.dumps([key, metadata]), file=channel, flush=True)
+            except BaseException:
+                process.kill()
+                raise
+        if process.returncode == -signal.SIGALRM:
+            raise BuildError("Unsolvable", "pip found no solution in an hour. Pin more versions.")
+        if process.returncode != 0:
+            output, log = ((work / name).read_text(errors="replace") for name in ("output", "log"))
+            raise _explain(output, log, self.settings.limits.download_bytes)
+        return sources
+
+    def _start(self, work: Path, channel: socket.socket) -> subprocess.Popen[bytes]:
+        script, libraries = Path(__file__).with_name("pip_resolver.py"), Path(pip.__file__).parent.parent
+        command = [
+            *(sys.executable, "-I", "-S", "-B", script, libraries, work / "installed", self.python.version),
+            self.settings.limits.download_bytes,
+            *_arguments(self.section, self.python, self.settings),
+        ]
+        with channel, (work / "output").open("wb") as output:
+            return subprocess.Popen(
+                list(map(str, command)),
+                cwd=work,
+                env=_environment(self.section, self.settings, work),
+                stdin=channel.fileno(),
+                stdout=output,
+                stderr=output,
+            )
 
 
 def _arguments(section: PipSection, python: Package, settings: Settings) -> list[str]:
@@ -66,7 +114,7 @@ def _arguments(section: PipSection, python: Package, settings: Settings) -> list
     abis = re.findall(r"cp\d+t$", python.build)
     return [
         *("install", "--dry-run", "--report=report.json", "--requirement=requirements.txt", "--log=log"),
-        *("--only-binary=:all:", "--no-cache-dir", "--no-input", "--disable-pip-version-check"),
+        *("--constraint=constraints.txt", "--no-cache-dir", "--no-input", "--disable-pip-version-check"),
         *("--progress-bar=off", "--retries=2", f"--timeout={settings.timeout_seconds}"),
         f"--python-version={'.'.join(version)}",
         *(f"--abi={abi}" for abi in abis),
@@ -105,11 +153,8 @@ def _explain(output: str, log: str, limit: int) -> BuildError:
             "The pip index cannot be read. Check the cluster's pip index and proxy settings.\n"
             f"{failed[0].removesuffix(' - skipping')}",
         )
-    return BuildError(
-        "Unsolvable",
-        f"{words}\nCheck the names and versions in the pip section. Only wheels are installed: "
-        "if a package has none for this Python, take it from a conda channel.",
-    )
+    misnamed = "".join(re.findall(r"Discarding .*has inconsistent name.*\n", log)[:1])
+    return BuildError("Unsolvable", f"{misnamed}{words}\nCheck the names and versions of the pip packages.")
 
 
 def _wheel(item: Document, network: Network, limit: int) -> Package:
@@ -123,7 +168,7 @@ def _wheel(item: Document, network: Network, limit: int) -> Package:
         name=canonical_name(metadata.get("name", "")),
         version=metadata.get("version", ""),
         build="",
-        url=url,
+        url=network.sources.as_upload(url),
         sha256=download.child("archive_info").child("hashes").get("sha256", ""),
         size=size,
     )

@@ -1,6 +1,7 @@
 """Where packages come from: channel URLs, their mirrors and their credentials."""
 
 from base64 import b64encode
+from pathlib import Path
 from urllib.parse import unquote_to_bytes, urlsplit
 
 from rattler import Channel
@@ -8,13 +9,16 @@ from rattler.exceptions import InvalidChannelError
 
 from .failure import BuildError
 
+UPLOADS = "upload:///"
+
 
 class Sources:
     """Credentials stay in this object. The URLs that it returns have none."""
 
-    def __init__(self, mirrors: dict[str, str]) -> None:
+    def __init__(self, mirrors: dict[str, str], uploads: Path) -> None:
         self._authorizations: dict[str, str] = {}
         self._mirrors = {self.channel_url(name): self.channel_url(url) for name, url in mirrors.items()}
+        self._mirrors[UPLOADS] = f"{uploads.as_uri()}/"
 
     def channel_url(self, channel: str) -> str:
         """The URL of a channel that is given by name or URL, with a final slash."""
@@ -42,6 +46,10 @@ class Sources:
     def mirrored(self, url: str) -> str:
         channel = max(filter(url.startswith, self._mirrors), key=len, default=None)
         return url if channel is None else self._mirrors[channel] + url.removeprefix(channel)
+
+    def as_upload(self, url: str) -> str:
+        """Reverses `mirrored` for a local file, whose place differs in each build."""
+        return url.replace(self._mirrors[UPLOADS], UPLOADS)
 
     def headers(self, url: str) -> dict[str, str]:
         # A pip index keeps its files beside its own path, so credentials apply to the whole server.

@@ -2,12 +2,13 @@
 
 import json
 import shutil
+from dataclasses import replace
+from pathlib import Path
 
 from .failure import BuildError
-from .lock import Lock, Package, find
+from .lock import Lock, Package, Source
 from .request import Request
 from .sandbox import ACTIVATE, Sandbox
-from .store import Store
 
 # By conda's convention, a script leaves its words for the user in .messages.txt.
 POST_LINK = f"""{ACTIVATE}
@@ -57,19 +58,16 @@ def run_post_link_scripts(sandbox: Sandbox, packages: list[Package]) -> None:
         )
 
 
-def stage_wheels(sandbox: Sandbox, wheels: list[Package], store: Store) -> None:
-    """Copies the wheels into the sandbox, before any script can have changed its directories."""
-    (sandbox.tmp / "wheels").mkdir(parents=True)
-    for wheel in wheels:
-        shutil.copyfile(store.path(wheel), sandbox.tmp / "wheels" / wheel.file_name)
-
-
-def install_wheels(sandbox: Sandbox, wheels: list[Package]) -> None:
-    sandbox.run(
-        '"$PREFIX/bin/python" -m pip install "$@" && rm -r /tmp/wheels',
-        *("--quiet", "--no-index", "--find-links=/tmp/wheels", "--no-deps", "--force-reinstall"),
+def install_wheels(sandbox: Sandbox, wheels: dict[Package | Source, Path], inputs: Path) -> None:
+    inputs.mkdir()
+    for wheel in wheels.values():
+        shutil.copyfile(wheel, inputs / wheel.name)
+    replace(sandbox, inputs=inputs).run(
+        '"$PREFIX/bin/python" -m pip install "$@"',
+        *("--quiet", "--no-index", "--find-links=/inputs", "--no-deps", "--force-reinstall", "--pre"),
         *("--no-compile", "--no-cache-dir", "--disable-pip-version-check"),
-        *(f"{wheel.name}=={wheel.version}" for wheel in wheels),
+        # Without versions, because some sources put the date of the build into theirs.
+        *(package.name for package in wheels),
         reason="InstallFailed",
         message="pip cannot install the wheels. Change the package that it names, or take it from conda.",
     )
@@ -106,7 +104,7 @@ def verify_imports(sandbox: Sandbox, request: Request, lock: Lock) -> bool:
 
     for module in request.imports:
         verify(module)
-    if find(lock.packages, "ipykernel") is None:
+    if not any(package.name == "ipykernel" for package in lock.pip + lock.conda):
         return False
     try:
         verify("ipykernel")

@@ -63,7 +63,7 @@ class Store:
         draft.parent.mkdir(parents=True, exist_ok=True)
         try:
             with draft.open("wb") as file:
-                for chunk in self._read(url):
+                for chunk in read_chunks(self._network, url):
                     if cancelled.is_set():
                         return
                     file.write(chunk)
@@ -79,11 +79,12 @@ class Store:
         finally:
             draft.unlink(missing_ok=True)
 
-    def _read(self, url: str) -> Iterator[bytes]:
-        try:
-            yield from self._network.read(url)
-        except OSError as error:
-            raise download_failed(url, error) from error
+
+def read_chunks(network: Network, url: str) -> Iterator[bytes]:
+    try:
+        yield from network.read(url)
+    except OSError as error:
+        raise download_failed(url, error) from error
 
 
 def download_failed(url: str, error: OSError) -> BuildError:

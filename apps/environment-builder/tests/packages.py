@@ -9,6 +9,8 @@ import subprocess
 import tarfile
 import zipfile
 from collections.abc import Mapping, Sequence
+from functools import cache
+from importlib.util import cache_from_source
 from pathlib import Path
 
 import pip
@@ -98,18 +100,24 @@ def python_packages(channel: Path, version: str = PYTHON_VERSION) -> None:
         f"python-{version}-0",
         {**files, "pyvenv.cfg": "home = /usr/bin\ninclude-system-site-packages = false\n"},
     )
-    root = Path(pip.__file__).parent.parent
-    sources = {
-        str(path.relative_to(root)): path.read_bytes()
-        for path in root.glob("pip/**/*")
-        if path.suffix in (".py", ".pem")
-    }
     conda_package(
         channel,
         "pip-1-0",
-        {"site-packages/pip.zip": zipped(sources), "site-packages/pip.pth": "pip.zip"},
+        {"site-packages/pip.zip": pip_archive(), "site-packages/pip.pth": "pip.zip"},
         ["python"],
     )
+
+
+@cache
+def pip_archive() -> bytes:
+    root = Path(pip.__file__).parent.parent
+    files = {path: path.read_bytes() for path in root.glob("pip/**/*") if path.suffix in (".py", ".pem")}
+    for path in list(files):
+        if (compiled := Path(cache_from_source(path))).exists():
+            # Marked as unchecked (PEP 552), the bytecode saves seconds at each start.
+            data = compiled.read_bytes()
+            files[path.with_suffix(".pyc")] = data[:4] + b"\1" + data[5:]
+    return zipped({str(path.relative_to(root)): data for path, data in files.items()})
 
 
 def index(channel: Path) -> None:

@@ -78,6 +78,22 @@ def test_conflict_has_the_words_of_the_solver(site: Site) -> None:
     assert not result.events[-1]["retryable"]
 
 
+def test_pins_that_the_replacement_channel_lacks_are_the_cause(site: Site) -> None:
+    result = site.run("lock", "app=1.0=h5eee18b_0", "lib=1.5", "lib=1", replacementChannel="forge")
+    message = result.failure("Unsolvable")
+    assert message.startswith("forge replaces") and "h5eee18b_0, lib 1.5.*. Remove" in message
+    conflict = site.run("lock", "app", "lib=2", replacementChannel="forge")
+    assert "replaces" not in conflict.failure("Unsolvable")
+
+
+def test_added_channel_may_be_unreachable_unless_it_is_needed(site: Site, closed_url: str) -> None:
+    channels = [f"{site.url}/main", f"{closed_url}/default"]
+    assert "app" in site.run("lock", "app", channels=channels, addedChannels=channels[1:]).versions()
+    result = site.run("lock", "other", channels=channels, addedChannels=channels[1:])
+    message = result.failure("ChannelUnreachable")
+    assert closed_url in message and "nodefaults" in message
+
+
 def test_cuda_only_on_request(site: Site) -> None:
     conda_package(site.main, "gpu-1-0", depends=["__cuda >=12", "__glibc >=2.39"])
     index(site.main)

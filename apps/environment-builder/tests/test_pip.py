@@ -1,6 +1,6 @@
 import pytest
 from harness import Site
-from packages import conda_package, index, metadata, publish, python_packages, wheel, zipped
+from packages import conda_package, index, metadata, publish, python_packages, wheel
 
 TOOL = {"requirements": ["Tool>=1"]}
 
@@ -50,14 +50,6 @@ def test_tags_and_markers_are_those_of_the_environment(site: Site) -> None:
         "extraIndexUrls": [f"{site.url}/extra"],
     }
     assert list(site.run("lock", "python=3.9", pip=section).versions("pip")) == ["backport", "direct", "tool"]
-
-
-def test_source_packages_are_named_and_never_built(site: Site) -> None:
-    source = publish(site.simple / "source/source-1.0.zip", zipped({"source-1.0/setup.py": ""}))
-    message = site.run("lock", pip={"requirements": ["source"]}).failure("Unsolvable")
-    assert "for source" in message and "Only wheels" in message
-    wheel(site.simple, "tool", [f"source @ {source.as_uri()}"])
-    assert "source-1.0.zip is not a wheel" in site.run("lock", pip=TOOL).failure("Unsolvable")
 
 
 def test_unreachable_index(site: Site, closed_url: str) -> None:

@@ -21,6 +21,7 @@ import type { Units } from "../drivers/units.ts";
 import { readOpenBuild } from "../state.ts";
 import { claimStored, LOCKS_DIRECTORY, requireStore } from "../store/store.ts";
 import { publish } from "./publish.ts";
+import { copyUploads } from "./uploads.ts";
 import { OUTPUT, prepareWorkspace, readBuilderText, readLastEvent } from "./workspace.ts";
 
 const POLL_MS = 500;
@@ -65,6 +66,11 @@ export class Attempt {
     const lock = await readFileIfExists(this.#lockPath);
     this.#hasSharedLock = lock !== undefined;
     await prepareWorkspace(this.#build, lock);
+    const missing = await copyUploads(this.#build);
+    if (missing !== undefined) {
+      const message = `the cluster has no intact copy of the local package ${missing}; run cluster-os env update ${this.#build.name} -f FILE`;
+      return this.#failed("InvalidRequest", message, false);
+    }
     const result = await this.#followBuilder();
     if (result === undefined)
       return this.#failed("Cancelled", "the build is no longer assigned to this node");

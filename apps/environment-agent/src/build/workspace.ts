@@ -19,6 +19,7 @@ export const BUILD_USER = "cluster-os-build";
 export const INPUT = `${ENVIRONMENTS_RUN_DIRECTORY}/input`;
 export const OUTPUT = `${ENVIRONMENTS_STATE_DIRECTORY}/build/output`;
 export const PROGRESS = `${ENVIRONMENTS_RUN_DIRECTORY}/progress`;
+export const UPLOADS = `${ENVIRONMENTS_STATE_DIRECTORY}/build/uploads`;
 const WORK = `${ENVIRONMENTS_STATE_DIRECTORY}/build/work`;
 const MAX_TEXT_BYTES = 8 << 20;
 
@@ -39,7 +40,7 @@ export async function prepareWorkspace(
 }
 
 export function clearWorkspace({ keepDownloads }: { readonly keepDownloads: boolean }): Promise<void> {
-  return removeTrees(INPUT, OUTPUT, PROGRESS, ...(keepDownloads ? [] : [WORK]));
+  return removeTrees(INPUT, OUTPUT, PROGRESS, UPLOADS, ...(keepDownloads ? [] : [WORK]));
 }
 
 /** Opens a regular file that belongs to the builder. A link must not make root publish another file, nor a pipe block it. */

@@ -138,6 +138,7 @@ async function offerToUsers(
     .map((report) => (message !== undefined && isOutdated(report.id) ? failed(report.id, message) : report));
   return {
     images,
+    buildsSources: true,
     ...(Object.keys(defaults).length > 0 && { defaults }),
     ...(message !== undefined && { message }),
   };
