@@ -776,8 +776,8 @@ spec:
     - name: who
       expression: request.userInfo.username == "system:serviceaccount:jupyterhub:hub"
   validations:
-    - expression: object.spec.?securityContext.?runAsUser.orValue(0) >= 1000 && object.spec.?securityContext.?runAsUser.orValue(0) <= 59999 && object.spec.securityContext.?runAsGroup.orValue(0) == object.spec.?securityContext.?runAsUser.orValue(0) && !object.spec.securityContext.?fsGroup.hasValue() && !object.spec.securityContext.?supplementalGroups.hasValue() && object.spec.containers.all(c, c.?securityContext.?runAsUser.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == object.spec.?securityContext.?runAsUser.orValue(0) && c.?securityContext.?runAsGroup.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == object.spec.?securityContext.?runAsUser.orValue(0))
-      message: a notebook pod must run with one user's UID and GID, and no other groups
+    - expression: object.spec.?securityContext.?runAsUser.orValue(0) >= 1000 && object.spec.?securityContext.?runAsUser.orValue(0) <= 59999 && object.spec.securityContext.?runAsGroup.orValue(0) == object.spec.?securityContext.?runAsUser.orValue(0) && !object.spec.securityContext.?fsGroup.hasValue() && object.spec.containers.all(c, c.?securityContext.?runAsUser.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == object.spec.?securityContext.?runAsUser.orValue(0) && c.?securityContext.?runAsGroup.orValue(object.spec.?securityContext.?runAsUser.orValue(0)) == object.spec.?securityContext.?runAsUser.orValue(0))
+      message: a notebook pod must run with one user's UID and GID, and no fsGroup
     - expression: object.spec.containers.all(c, !c.?securityContext.?allowPrivilegeEscalation.orValue(true) && !c.securityContext.?privileged.orValue(false) && "ALL" in c.securityContext.?capabilities.?drop.orValue([]) && !c.securityContext.capabilities.?add.hasValue())
       message: a notebook pod must drop all capabilities and forbid privilege escalation
     - expression: object.spec.?securityContext.?seccompProfile.?type.orValue("") == "RuntimeDefault" && !object.spec.securityContext.?appArmorProfile.hasValue() && !object.spec.securityContext.?seLinuxOptions.hasValue() && !object.spec.securityContext.?sysctls.hasValue() && object.spec.containers.all(c, !c.?securityContext.?seccompProfile.hasValue() && !c.?securityContext.?appArmorProfile.hasValue() && !c.?securityContext.?seLinuxOptions.hasValue() && !c.?securityContext.?procMount.hasValue()) && !object.metadata.?annotations.orValue({}).exists(name, name.startsWith("container.apparmor."))
@@ -833,6 +833,8 @@ spec:
   validations:
     - expression: string(object.spec.?securityContext.?runAsUser.orValue(0)) in params.?data.?uids.orValue("").split(" ")
       message: a notebook pod must run with the UID of an enabled ClusterUser
+    - expression: object.spec.?securityContext.?supplementalGroups.orValue([]).all(gid, string(gid) in params.?data[?("groups." + string(object.spec.?securityContext.?runAsUser.orValue(0)))].orValue("").split(" "))
+      message: a notebook pod may have only the groups that its user is a member of
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
