@@ -10,17 +10,18 @@ import { thisMachine } from "../src/drivers/this-machine.ts";
 import { nodeStatus } from "./support.ts";
 
 describe("a command on a node with a timeoutScale", () => {
-  it("waits as much longer for bootstrap as bootstrap waits for etcd", async function () {
+  it("waits long for the first status, and then applies the scale that it names", async function () {
     this.timeout(30_000);
     await using directory = await mkdtempDisposable(join(tmpdir(), "local-api-"));
     const socketPath = join(directory.path, "bootstrap.sock");
     await using server = createServer((request, response) => {
-      if (request.url === LOCAL_API.status.path) response.end(JSON.stringify(nodeStatus(1, { patience: 2 })));
+      if (request.url !== LOCAL_API.status.path) return;
+      setTimeout(() => response.end(JSON.stringify(nodeStatus(1, { patience: 2 }))), 200);
     }).listen(socketPath);
     await once(server, "listening");
-    const client = new LocalApiClient({ socketPath, timeoutMs: 2000 });
+    const client = new LocalApiClient({ socketPath, timeoutMs: 50, firstStatusTimeoutMs: 25_000 });
     await client.status();
-    expect(await client.cluster().catch(String)).to.include("within 4 s");
+    expect(await client.cluster().catch(String)).to.include("within 0.1 s");
   });
 
   it("keeps the client that has learned the scale", async () => {

@@ -4,7 +4,8 @@ import { execa } from "execa";
 import { CommandError } from "../command.ts";
 import type { Captured, Machine, RunOptions } from "../machines.ts";
 
-const localApi = new LocalApiClient();
+// Users cannot read the config file, so the first call must allow for a slow node.
+const localApi = new LocalApiClient({ firstStatusTimeoutMs: 50_000 });
 
 /** The local host, as a cluster node. */
 export const thisMachine: Machine = {

@@ -55,6 +55,8 @@ export interface LocalApiClientOptions {
   readonly rootSocketPath?: string;
   /** The timeout of one call. Defaults to 5 s. Calls that involve other nodes have longer timeouts. */
   readonly timeoutMs?: number;
+  /** The timeout of the first `status` call, for a caller that learns the node's `timeoutScale` from it. */
+  readonly firstStatusTimeoutMs?: number;
   /** Scales all timeouts, including `timeoutMs`. */
   readonly timeouts?: Timeouts;
   /** @deprecated Use `timeouts`. */
@@ -68,6 +70,7 @@ export interface LocalApiClientOptions {
 export class LocalApiClient {
   readonly #socketPaths: Readonly<Record<LocalApiAccess, string>>;
   readonly #timeoutMs: number;
+  #statusTimeoutMs: number;
   #timeouts: Timeouts;
 
   constructor(options: LocalApiClientOptions = {}) {
@@ -75,12 +78,14 @@ export class LocalApiClient {
     const root = options.rootSocketPath ?? join(dirname(group), basename(LOCAL_API_ROOT_SOCKET));
     this.#socketPaths = { group, root };
     this.#timeoutMs = options.timeoutMs ?? 5000;
+    this.#statusTimeoutMs = options.firstStatusTimeoutMs ?? this.#timeoutMs;
     this.#timeouts = options.timeouts ?? new Timeouts(options.patience);
   }
 
   /** Later calls use the node's `timeoutScale` if it is larger, because bootstrap scales its own waits for etcd and other nodes. */
   async status(signal?: AbortSignal): Promise<NodeStatus> {
-    const status = await this.#call(LOCAL_API.status, { signal });
+    const status = await this.#call(LOCAL_API.status, { signal, timeoutMs: this.#statusTimeoutMs });
+    this.#statusTimeoutMs = this.#timeoutMs;
     if ((status.patience ?? 1) > this.#timeouts.scale) this.#timeouts = new Timeouts(status.patience);
     return status;
   }
