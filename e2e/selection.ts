@@ -35,6 +35,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
       "control-plane/lost-servers",
       "control-plane/promotion-cut",
       "data-safety/data-safety",
+      "first-week/first-week",
       "environments/pytorch",
       "faults/flapping",
       "formation/growth",
