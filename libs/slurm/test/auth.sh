@@ -28,6 +28,9 @@ unset SLURM_CONF
 patiently idle
 as_ada() { inside setpriv --reuid=ada --regid=ada --clear-groups --reset-env "$@"; }
 as_ada srun --chdir=/tmp id --user --name >"$seen/user"
+inside groupadd --users ada physics
+has_group() { as_ada srun --quiet --chdir=/tmp id --groups --name | grep physics >"$seen/groups"; }
+patiently has_group
 inside sbatch --chdir=/tmp --output=/dev/null --wrap "until [ -e /tmp/last ]; do srun true || exit 1; sleep 0.2; done" >/dev/null
 runs() { inside squeue --noheader --states=R | grep -q .; }
 patiently runs

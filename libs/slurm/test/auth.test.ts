@@ -61,6 +61,10 @@ describe("the real SLURM with auth/slurm", function () {
     expect((await result("user")).trim()).to.equal("ada");
   });
 
+  it("gives a job the group that its user has just joined", async () => {
+    expect((await result("groups")).trim()).to.equal("ada physics");
+  });
+
   it("loads each step of a key rotation by reloading slurmd and sackd", async () => {
     expect((await result("steps")).trim().split("\n")).to.deep.equal(["2", "3", "4"]);
   });
