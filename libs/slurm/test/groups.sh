@@ -35,7 +35,9 @@ manage add user grace account=manual
 printf '%s\n' physics:20000 manual:20001 >"$root/etc/cluster-os-groups"
 inside groupadd --gid 20002 --users ada local
 inside groupadd --gid 20001 --users ada manual
-inside groupadd --gid 20000 --users ada,ada.lovelace physics
+# A user whom add_users has not seen yet must not get the group as the default account.
+inside useradd late
+inside groupadd --gid 20000 --users ada,ada.lovelace,late physics
 slowly knows 'physics|ada.lovelace'
 associations >"$seen/before"
 patiently job_shows ada.lovelace ' physics$'
