@@ -36,6 +36,8 @@ export async function createGroupFolder(
       throw new Error(`the Ceph client on ${options.nodeName} runs without ACLs; reboot that node`);
     },
   );
+  // The client buffers the owner, the mode and the ACL, but not the rename.
+  await run("sync", [draft], options);
   await run("mv", ["--no-clobber", "-T", draft, path], options);
   // mv also succeeds if it skips the move.
   const { exitCode } = await run("test", ["-e", draft], { ...options, allowedCodes: [1] });
