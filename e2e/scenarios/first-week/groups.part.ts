@@ -5,6 +5,7 @@ import { expect } from "chai";
 import { kubectl, must } from "../../support/cluster-os.ts";
 import { newPassword, reachHub } from "../../support/jupyter.ts";
 import { eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { withController } from "../../support/slurm.ts";
 import { laptopKey, runAs, ssh, uniqueName } from "../../support/users.ts";
 
 const SRUN = "srun --quiet --immediate=60 --time=2 --mem=50M";
@@ -19,7 +20,7 @@ export function groups(lab: Lab): void {
     /** Each runs a script without single quotes as a user, and returns its output. */
     const ways: Record<string, (user: string, script: string) => Promise<string>> = {
       ssh: (user, script) => ssh(lab, user, login, script),
-      job: (user, script) => ssh(lab, user, login, `${SRUN} sh -c '${script}'`),
+      job: (user, script) => withController(() => ssh(lab, user, login, `${SRUN} sh -c '${script}'`)),
       async pod(name, script) {
         const user = inHub.get(name) ?? expect.fail(`${name} is not logged in`);
         await user.start("pod");
