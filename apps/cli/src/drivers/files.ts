@@ -11,12 +11,22 @@ const REASONS: Readonly<Record<string, readonly [reason: string, hint: string]>>
 /** Reads at most `maxBytes` from the start of a file, a pipe or a device. "-" is standard input. */
 export async function readFileStart(path: string, maxBytes: number): Promise<Uint8Array> {
   try {
-    return await buffer(
-      createReadStream(path, { end: maxBytes - 1, ...(path === "-" && { fd: 0, autoClose: false }) }),
-    );
+    return await (path === "-" ? readInput(maxBytes) : buffer(createReadStream(path, { end: maxBytes - 1 })));
   } catch (cause) {
     const { code = "", message } = cause as NodeJS.ErrnoException;
     const [reason = message, hint] = REASONS[code] ?? [];
     throw new CommandError(`cannot read ${path}: ${reason}`, { cause, ...(hint !== undefined && { hint }) });
   }
+}
+
+/** Importing node:process makes descriptor 0 non-blocking, so reading it as a file would fail while a pipe is empty. */
+async function readInput(maxBytes: number): Promise<Uint8Array> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+    chunks.push(chunk);
+    size += chunk.length;
+    if (size >= maxBytes) break;
+  }
+  return Buffer.concat(chunks, Math.min(size, maxBytes));
 }
