@@ -95,6 +95,15 @@ spec:
                 admin:
                   description: Whether the user may run sudo with their password, log in as root with their SSH keys, and administer Kubernetes with their kubeconfig.
                   type: boolean
+                groups:
+                  description: The ClusterGroups that the user is a member of. A name counts while its group exists.
+                  x-kubernetes-list-type: set
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 30
+                    pattern: ^[a-z]([a-z0-9-]{0,28}[a-z0-9])?$
                 homeQuota:
                   description: "Size limit of the shared home. Default: `spec.defaultHomeQuota` of the SharedFilesystem."
                   type: string
@@ -121,10 +130,38 @@ spec:
                   minimum: 1000
                   maximum: 59999
                   format: int64
+                groups:
+                  description: The memberships in force.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 30
+                        description: Name of the group.
+                      gid:
+                        type: integer
+                        minimum: 1000
+                        maximum: 59999
+                        description: Its GID.
+                        format: int64
+                    required:
+                      - name
+                      - gid
                 homeUsage:
                   description: Size of the shared home, for example 1.5Gi. Absent without shared storage.
                   type: string
                   maxLength: 32
+                disabledGeneration:
+                  description: The last generation in which the user was disabled. Earlier logins to JupyterHub stay invalid.
+                  type: integer
+                  minimum: 0
+                  format: int64
                 conditions:
                   description: Condition Ready is True if the account is in the desired state on every node that is up. Otherwise its message gives the cause.
                   x-kubernetes-list-type: map
