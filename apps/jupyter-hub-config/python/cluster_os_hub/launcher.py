@@ -44,6 +44,8 @@ def vscode_servers(environments: Path, scratch: Path, timeout_scale: float) -> d
                 "--socket={unix_socket}",
                 "--session-socket={unix_socket}.session",
                 "--config={unix_socket}.yaml",
+                # The package's default is inside the read-only environment.
+                f"--extensions-dir={Path.home()}/.local/share/code-server/extensions",
                 "--auth=none",
                 "--disable-proxy",
                 "--disable-telemetry",
