@@ -15,7 +15,11 @@ import { REPOSITORY } from "../deb/args.ts";
 import { buildMirror } from "../environments/builder.ts";
 
 const EXAMPLE = join(REPOSITORY, "docs/examples/softwareenvironment.yaml");
-const BUILD_TOOLS = { version: 1, channels: ["conda-forge"], dependencies: ["python=3.12", "pip", "setuptools"] };
+const BUILD_TOOLS = {
+  version: 1,
+  channels: ["conda-forge"],
+  dependencies: ["python=3.12", "pip", "setuptools"],
+};
 
 try {
   const { spec } = parse(await readFile(EXAMPLE, "utf8")) as { readonly spec: unknown };

@@ -49,13 +49,13 @@ def solve_conda(request: Request, network: Network, cache: Path) -> list[Package
     # A cluster without internet may not need the default channel.
     try:
         return _solve_in_channels(replace(request, channels=listed, replacement_channel=""), network, cache)
-    except BuildError as error:
-        if error.reason != "Unsolvable":
+    except BuildError as second:
+        if second.reason != "Unsolvable":
             raise
         raise BuildError(
             "ChannelUnreachable",
-            f"{unreachable}\nThat channel is added unless the file lists `nodefaults`. Without it:\n{error}",
-        ) from error
+            f"{unreachable}\nThat channel is added unless the file lists `nodefaults`. Without it:\n{second}",
+        ) from second
 
 
 def _solve_in_channels(request: Request, network: Network, cache: Path) -> list[Package]:

@@ -52,6 +52,7 @@ class Pip:
         """The wheels, then the sources."""
         work = Path(tempfile.mkdtemp(dir=self.work))
         (work / "installed").mkdir()
+        (work / "log").touch()  # pip may fail before it opens the log
         found = self.tree.glob("lib/python*/site-packages/*.*-info")
         for name, path in {path.name: path for path in found}.items():
             (work / "installed" / name).symlink_to(path)

@@ -1,6 +1,7 @@
 """Fetches and unpacks repositories and source archives. None of their code runs."""
 
 import hashlib
+import logging
 import os
 import shutil
 import tempfile
@@ -63,6 +64,9 @@ class SourceStore:
             return
         # Most builds can do without this slow import.
         from pip._internal.utils.unpacking import unpack_file
+
+        # It warns about every file without a suffix, and then detects the format.
+        logging.getLogger(unpack_file.__module__).setLevel(logging.ERROR)
 
         try:
             unpack_file(str(path), str(target))

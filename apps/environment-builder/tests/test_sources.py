@@ -158,7 +158,8 @@ def prepare_metadata_for_build_wheel(directory, _):
     return "info"
 """
     commit(site, project("failing", code="import torch") | project("linking", code=link))
-    result = site.run("lock", pip={"requirements": [line.replace("URL", site.require_login())]})
+    url = site.require_login()
+    result = site.run("lock", channels=[f"{url}/main"], pip={"requirements": [line.replace("URL", url)]})
     assert words in result.failure(reason)
     assert not result.reveals("s3cret")
 

@@ -56,7 +56,9 @@ export function sources(lab: Lab): void {
     it("lets a user install a wheel after module load, which the next job finds", async () => {
       const write = `mkdir ${name} && cd ${name} && python -c '${WRITE_SMALL_WHEEL}'`;
       expect(await withModule(`${write} && pip install ./${SMALL_WHEEL}`)).to.include("installed small-1.0");
-      expect(await withModule(`small && ${SRUN} python -c 'import small; small.main()'`)).to.equal("42\n42\n42\n");
+      expect(await withModule(`small && ${SRUN} python -c 'import small; small.main()'`)).to.equal(
+        "42\n42\n42\n",
+      );
     });
   });
 }

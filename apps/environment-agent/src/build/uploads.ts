@@ -14,7 +14,8 @@ export async function copyUploads({ name, request }: EnvironmentBuild): Promise<
   await symlink(UPLOADS, join(INPUT, "uploads"));
   for (const { sha256, fileName } of request.uploads) {
     await using source = await open(join(environmentUploadsPath(name), sha256)).catch(ignoreMissing);
-    if (!source || (await copyWithDigest(source, join(UPLOADS, sha256))) !== `sha256:${sha256}`) return fileName;
+    if (!source || (await copyWithDigest(source, join(UPLOADS, sha256))) !== `sha256:${sha256}`)
+      return fileName;
   }
   return undefined;
 }
