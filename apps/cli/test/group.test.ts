@@ -1,4 +1,4 @@
-import { baseObjects, clusterUserObject } from "@cluster-os/api";
+import { baseObjects, clusterGroupObject, clusterUserObject } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
@@ -13,6 +13,7 @@ describe("group: input", () => {
   for (const [line, message] of Object.entries({
     "group add ../lab": "must start with a lowercase letter",
     "group add sudo": "reserved for a system group",
+    "group add docker": "reserved for a system group",
     "group add lab --quota 5": "for example 50Gi",
     "group add-member lab": "USER is missing",
   }))
@@ -68,6 +69,11 @@ describe("group: with a real API server", function () {
     await report("clusteruser grace", { uid: 10_000 });
   });
   after(() => api?.[Symbol.asyncDispose]());
+
+  it("refuses the name of a privileged group in the API too", async () => {
+    const created = kubectl("create --validate=false -f -", [clusterGroupObject("docker")]);
+    expect(await created.catch(describeError)).to.include("reserved for a system group");
+  });
 
   it("creates nothing for an unknown member or for a user's name", async () => {
     expect(await run("add lab ada_l grce")).to.include("did you mean grace?");
