@@ -9,9 +9,9 @@ for cell in json.load(open("examples/cluster.ipynb"))["cells"]:
 
 /** Runs the shell of a notebook's terminal, with the environment that the server gives it. */
 const TERMINAL = `import subprocess
-from cluster_os_hub.server import terminal_command
+from cluster_os_hub.launcher import terminal_command
 line = "squeue --me --noheader --format=%j; srun --mem=50 id --user --name"
-print(subprocess.run([*terminal_command(True), "-c", line], capture_output=True, text=True).stdout)`;
+print(subprocess.run(terminal_command(True, False, 1), input=line, capture_output=True, text=True).stdout)`;
 
 export function example(cluster: JupyterCluster): void {
   it("the example notebook runs a multiprocessing map and an MPI job, and squeue and srun work", async () => {
