@@ -33,7 +33,11 @@ export function launcher(lab: Lab): void {
       user = await addHubUser(await reachHub(lab, machine), uniqueName("untidy"));
       await patch("clusteruser", user.name, { spec: { homeQuota: "20Mi" } });
       const run = (script: string) => runAs(machine, user.name, `cd || exit; ${script}`);
-      await eventually("the home", async () => expect(await run(BREAK)).to.include({ exitCode: 0 }), MINUTE_MS);
+      await eventually(
+        "the home",
+        async () => expect(await run(BREAK)).to.include({ exitCode: 0 }),
+        MINUTE_MS,
+      );
       const isFull = async () => expect((await run(FILL)).stderr).to.match(/small.*Disk quota exceeded/);
       await eventually("the quota", isFull, 2 * MINUTE_MS);
       expect(await run("chmod 0 .")).to.include({ exitCode: 0 });
