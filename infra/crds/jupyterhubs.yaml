@@ -316,6 +316,9 @@ spec:
                       maxLength: 253
                       pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
                       description: The name that users open. The certificate must cover it, and your DNS must point it at nodes.
+                    userDomains:
+                      description: Serves each user's server at its own name below `hostname`, so that browsers isolate it. The certificate and your DNS must also cover `*.HOSTNAME`. Logins then work only at `hostname`. Stop all servers before you change it.
+                      type: boolean
                   required:
                     - secretName
                     - hostname
