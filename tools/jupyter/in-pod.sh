@@ -7,6 +7,8 @@ server=/usr/lib/cluster-os/jupyter
 mkdir -p "$root$server" "$root/home/ada" "$folder/home"
 chown 10000:10000 "$folder/home"
 chmod 1777 "$root/dev/shm"
+mkdir "$root/dev/pts" && ln -s pts/ptmx "$root/dev/ptmx"
+mount -t devpts -o newinstance,ptmxmode=0666 devpts "$root/dev/pts"
 mount --bind -o ro "$folder/package$server" "$root$server"
 mount --bind "$folder/home" "$root/home/ada"
 echo "ada:x:10000:10000::/home/ada:/bin/bash" >>"$root/etc/passwd"

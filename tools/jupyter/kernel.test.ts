@@ -9,6 +9,10 @@ import { SMALL_WHEEL, WRITE_SMALL_WHEEL } from "../test/small-wheel.ts";
 import { debianRoot } from "./debian.ts";
 import { collectOwnFiles, environmentKey, stageServerTree } from "./server-tree.ts";
 
+/** `jupyter run` would give up after ten seconds. */
+const RUN_CELL = `from jupyter_client import run_kernel
+with run_kernel(kernel_name="python3") as kernel: kernel.execute_interactive(open("cell").read())`;
+
 describe("the default kernel in the notebook image", function () {
   this.timeout(600_000);
   let directory = "";
@@ -27,7 +31,8 @@ describe("the default kernel in the notebook image", function () {
 
   async function shell(script: string): Promise<string> {
     const options = { env: { SCRIPT: script }, stdin: "ignore", killSignal: "SIGKILL" } as const;
-    return (await execa(join(import.meta.dirname, "in-pod.sh"), [await debianRoot(), directory], options)).stdout;
+    return (await execa(join(import.meta.dirname, "in-pod.sh"), [await debianRoot(), directory], options))
+      .stdout;
   }
 
   it("has the scientific packages", async () => {
@@ -44,8 +49,8 @@ describe("the default kernel in the notebook image", function () {
 
   it("installs a wheel from a cell, imports the modules beside the notebook, and uninstalls in a terminal", async () => {
     const cell = `${WRITE_SMALL_WHEEL}\n%pip install --no-index ./${SMALL_WHEEL}\nimport mine, small; small.main()`;
-    const run = `touch mine.py; echo 'raise SystemExit' >pathlib.py; echo '${cell}' >cell; jupyter run cell`;
-    expect(await shell(run)).to.match(/^42$/m);
+    const run = `touch mine.py; echo 'raise SystemExit' >pathlib.py; echo '${cell}' >cell; python -I -c '${RUN_CELL}'`;
+    expect(await shell(run)).to.match(/42$/);
     expect(await shell("small; pip uninstall --yes small")).to.match(/^42\n.*Successfully uninstalled/s);
   });
 

@@ -14,7 +14,9 @@ function writerTo(target: string): string {
   const record = "small-1.0.dist-info/RECORD";
   const files = { ...FILES, [record]: [...Object.keys(FILES), record].map((name) => `${name},,\n`).join("") };
   const writes = Object.entries(files).map((entry) => `wheel.writestr(*${JSON.stringify(entry)})`);
-  return ["import sys, zipfile", `wheel = zipfile.ZipFile(${target}, "w")`, ...writes, "wheel.close()"].join("; ");
+  return ["import sys, zipfile", `wheel = zipfile.ZipFile(${target}, "w")`, ...writes, "wheel.close()"].join(
+    "; ",
+  );
 }
 
 /** One line of Python, without single quotes, that writes the wheel to the working directory. */

@@ -64,7 +64,17 @@ export async function makeVersion(
   if (hasPython) await execa("bash", ["-ec", ADD_PYTHON], { cwd: tree });
   await mkdir(directory, { recursive: true });
   const image = join(directory, "image.sqfs");
-  await execa("mksquashfs", [tree, image, "-noappend", "-comp", "zstd", "-mem", "64M"]);
+  await execa("mksquashfs", [
+    tree,
+    image,
+    "-noappend",
+    "-comp",
+    "zstd",
+    "-Xcompression-level",
+    "1",
+    "-mem",
+    "64M",
+  ]);
   const manifest: EnvironmentManifest = {
     version: 1,
     id,
@@ -75,7 +85,9 @@ export async function makeVersion(
     downloadBytes: 1,
     kernel: true,
     variables,
-    packages: Object.entries({ tool: "1.0", ...(hasPython && { python: "3.13.5" }) }).map(([name, version]) => ({ name, version, source: "conda", requested: true })),
+    packages: Object.entries({ tool: "1.0", ...(hasPython && { python: "3.13.5" }) }).map(
+      ([name, version]) => ({ name, version, source: "conda", requested: true }),
+    ),
   };
   await writeJson(join(directory, "manifest.json"), manifest);
   for (const name of ["lock.json", "lock.txt"]) await writeFile(join(directory, name), `lock of ${id}`);

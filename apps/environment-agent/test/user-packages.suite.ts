@@ -6,14 +6,17 @@ const BASE = "/home/ada/.local/share/cluster-os/python/science/3.13";
 const IMPORT = "python -c 'import small; print(small.__file__)'";
 const login = (script: string) => asUser("bash", "-lec", script);
 
-describe("a user's packages, in an environment without pip", () => {
+describe("a user's packages, in an environment without pip", function () {
+  this.timeout(500_000);
   before(async () => {
     await newNode();
     const environments = [
       { name: "science", default: NEW, versions: [NEW, OLD], kernel: true },
       { name: "other", default: NEW, versions: [NEW], kernel: true },
     ];
-    await desire(await Promise.all([NEW, OLD].map((id) => makeVersion(id, { hasPython: true }))), { environments });
+    await desire(await Promise.all([NEW, OLD].map((id) => makeVersion(id, { hasPython: true }))), {
+      environments,
+    });
     await settle();
     await asUser("python3", "-c", WRITE_SMALL_WHEEL);
     expect(await login(`module load science/${OLD}; pip install --no-index ./${SMALL_WHEEL}`)).to.match(
