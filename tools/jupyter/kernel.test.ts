@@ -54,6 +54,12 @@ describe("the default kernel in the notebook image", function () {
     expect(await shell("small; pip uninstall --yes small")).to.match(/^42\n.*Successfully uninstalled/s);
   });
 
+  it("finds what the user installed for the node's Python, after its own packages", async () => {
+    const script = `site=~/.local/lib/python3.13/site-packages; mkdir -p $site
+      echo 'print(__name__)' | tee $site/earlier.py >$site/traitlets.py; python -c 'import earlier, traitlets'`;
+    expect(await shell(script)).to.equal("earlier");
+  });
+
   it("prefers the user's packages, which the server never loads", async () => {
     const script = `echo 'print("mine")' >"$(python -m site --user-site)/traitlets.py"
       python -c 'import os, traitlets; print(os.system("jupyter kernelspec list >&2"))'`;
