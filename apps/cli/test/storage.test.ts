@@ -1,4 +1,4 @@
-import { DoctorReport } from "@cluster-os/api";
+import { DoctorReport, OVERVIEW_PATH } from "@cluster-os/api";
 import { expect } from "chai";
 import { filesystem, MOUNTED } from "./storage-fixtures.ts";
 import { clusterNodes, FakeLab, FakeMachine, NAMES, nodeStatus, type } from "./support.ts";
@@ -106,6 +106,17 @@ describe("status with shared storage", () => {
     machine.storageReport = {
       mount: { state: "Unavailable", message: "no quorum of Ceph's monitors answers" },
     };
+    expect((await type("status", { lab })).stdout).to.match(/Storage: not available .*recover --storage/);
+  });
+
+  it("names it also where the metadata server survived, but not for a monitor that is only rejoining", async () => {
+    const { lab, machine } = cluster(new Error("connection refused"));
+    machine.storageReport = { ...MOUNTED, monitor: "OutOfQuorum" };
+    expect((await type("status", { lab })).stdout).not.to.include("recover --storage");
+    const capture = machine.capture;
+    const stdout = JSON.stringify({ at: 0, storage: "unknown since 2020-01-02 03:04 UTC" });
+    machine.capture = async (argv) =>
+      argv.includes(OVERVIEW_PATH) ? { exitCode: 0, stdout, stderr: "" } : capture(argv);
     expect((await type("status", { lab })).stdout).to.match(/Storage: not available .*recover --storage/);
   });
 

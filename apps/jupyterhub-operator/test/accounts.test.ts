@@ -302,7 +302,7 @@ describe("the accounts service, as two replicas on an API server in memory", fun
       const tooMany = Array.from({ length: 16 }, (_, index) => key(index + 3));
       for (const texts of [[], [key(3), "no key"], tooMany]) expect(await changeKeys(texts)).to.equal(400);
       const labels = { "cluster-os.dev/source": "slurmcluster" };
-      fake.world.mergePatch("clusterusers", "ada", { metadata: { labels } });
+      fake.world.mergePatch("clusterusers", "ada", { metadata: { name: "ada", labels } });
       expect(await changeKeys([key(3)])).to.equal(409);
       expect(fake.world.get("clusterusers", "ada")["spec"]).to.deep.equal({ sshKeys: [`${key(2)} new`] });
     });

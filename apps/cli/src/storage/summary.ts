@@ -33,9 +33,12 @@ export async function describeStorage(
 
 async function withoutApi(machine: Machine, nowMs: number): Promise<string> {
   const report = await readReport(machine);
-  if (lacksQuorum(report)) return `not available (${NO_QUORUM})`;
-  const { storage } = (await readOverview(machine, nowMs)) ?? {};
-  if (storage?.startsWith("unknown since")) return storage;
+  const { storage = "" } = (await readOverview(machine, nowMs)) ?? {};
+  const isUnknown = storage.startsWith("unknown since");
+  // A metadata server that survives the quorum keeps answering the mount's probe.
+  if (lacksQuorum(report) || (isUnknown && report?.monitor === "OutOfQuorum"))
+    return `not available (${NO_QUORUM})`;
+  if (isUnknown) return storage;
   return "its state is unknown, because the Kubernetes API is down or this command is not run as root";
 }
 
