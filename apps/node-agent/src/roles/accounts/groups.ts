@@ -23,7 +23,7 @@ export interface GroupPlan {
 /** A deleted group stays without members until its name is needed, so that a local `useradd` does not take its GID. */
 export function planGroups(
   observed: ObservedAccounts,
-  desired: NonNullable<AccountList["groups"]>,
+  desired: Readonly<NonNullable<AccountList["groups"]>>,
   users: readonly DesiredAccount[],
 ): GroupPlan {
   const retired = observed.groups.filter((group) => group.isManaged && !desired.some(isSameAs(group)));
