@@ -80,16 +80,14 @@ export function describeDirectories(
       ...(message !== undefined && { message: message.slice(0, 256) }),
     };
   };
-  const groups = spec.groups
-    ?.slice(0, MAX_DIRECTORIES)
-    .map(({ name, gid }) =>
-      isForeign(entries.get(`shared/${name}`), gid)
-        ? {
-            name,
-            message: "the name is taken by something that was not created for this group; move it away",
-          }
-        : describe("shared", name),
-    );
+  const groups = spec.groups?.slice(0, MAX_DIRECTORIES).map(({ name, gid }) =>
+    isForeign(entries.get(`shared/${name}`), gid)
+      ? {
+          name,
+          message: "the name is taken by something that was not created for this group; move it away",
+        }
+      : describe("shared", name),
+  );
   return {
     ...(groups && { groups }),
     homes: spec.homes.slice(0, MAX_DIRECTORIES).map(({ name, uid }) => describe("home", name, uid)),
