@@ -71,7 +71,7 @@ describe("the managed database, with the real SLURM and MariaDB", function () {
   });
 
   it("reports each user's CPU minutes", async () => {
-    expect(await result("sreport")).to.equal("ada|2\nbob|1\n");
+    expect(await result("sreport")).to.equal("ada|2\nbob.kahn|1\n");
   });
 
   it("supports seff", async () => {
