@@ -1,4 +1,5 @@
 import {
+  ClusterGroup,
   ClusterNode,
   clusterNodeObject,
   ClusterUser,
@@ -70,7 +71,7 @@ describe("the storage controller on an API server in memory", function () {
   }
 
   before(async () => {
-    const own = [ClusterNode, ClusterUser, SharedFilesystem, SlurmCluster].map((definition) =>
+    const own = [ClusterGroup, ClusterNode, ClusterUser, SharedFilesystem, SlurmCluster].map((definition) =>
       resourceOfDefinition(definition),
     );
     fake = await FakeApiServer.start([
