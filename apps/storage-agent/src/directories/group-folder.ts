@@ -2,7 +2,6 @@
 import { join } from "node:path";
 import { describeError } from "@cluster-os/std";
 import { run, type Limits } from "./run.ts";
-import type { TreeOptions } from "./tree.ts";
 
 const TAGS = { owner: 0x01, owningGroup: 0x04, namedGroup: 0x08, mask: 0x10, other: 0x20 };
 const ACL_VERSION = "02000000";
@@ -22,7 +21,7 @@ function aclOf(gid: number): string {
 
 /** Builds the folder where only root can reach it, then renames it. Fails if a user has taken the name meanwhile. */
 export async function createGroupFolder(
-  options: Limits & Pick<TreeOptions, "root" | "nodeName">,
+  options: Limits & { readonly root: string; readonly nodeName: string },
   path: string,
   gid: number,
 ): Promise<void> {
