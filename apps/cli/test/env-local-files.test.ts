@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from "node:crypto";
 import { mkdirSync, symlinkSync, truncateSync, utimesSync } from "node:fs";
 import { dirname } from "node:path";
 import { expect } from "chai";
@@ -25,7 +26,8 @@ describe("env: local files", function () {
     write(".git/config", "outside", ...[...sent, ...others].map((name) => `tool/${name}`));
     file(".gitignore", "*.csv\r\n");
     file("tool/pkg/.gitignore", "!keep.csv");
-    file("tool/deploy", "-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA");
+    const { privateKey } = generateKeyPairSync("ed25519");
+    file("tool/deploy", privateKey.export({ type: "pkcs8", format: "pem" }).toString());
     for (const [name, target] of Object.entries({ a: "../outside", b: ".env", c: "..", link: "setup.py" }))
       symlinkSync(target, file(`tool/${name}`));
     const { open, leftOut } = await find("tool");
