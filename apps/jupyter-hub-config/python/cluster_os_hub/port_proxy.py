@@ -29,7 +29,7 @@ def listening_uids(port: int) -> set[int]:
 
 
 def allow_only_own_ports() -> None:
-    """Jobs share their node's ports, and the proxy would send the user's cookies to whoever has one."""
+    """Jobs share their node's ports, and the proxy would send the user's cookies to any listener."""
     from jupyter_server_proxy.handlers import ProxyHandler
 
     # No setting covers /proxy/PORT/. Both requests and WebSockets call this method.

@@ -33,7 +33,7 @@ export function planGroups(
     ...(names.has(name) ? [{ kind: "remove-group", name } as const] : []),
   ]);
   const problems: GroupProblem[] = [];
-  // A local account with a member's name belongs to somebody else.
+  // A local account with a member's name is a different user.
   const uids = new Map(
     observed.accounts.map(({ name, uid, isManaged }) => [name, isManaged === true && uid]),
   );
