@@ -2,7 +2,7 @@ import type { KubeClient } from "@cluster-os/kube";
 import { explainFailure } from "./api-errors.ts";
 import type { Context } from "./command.ts";
 import { ADMIN_KUBECONFIG } from "./kubectl.ts";
-import type { Machine } from "./machines.ts";
+import type { Host } from "./hosts.ts";
 import { waitForApi } from "./wait-for-api.ts";
 
 export type ApiCall<T> = (client: KubeClient) => Promise<T>;
@@ -18,11 +18,11 @@ export interface CallOptions {
   readonly timeoutSeconds?: number;
 }
 
-/** Calls the Kubernetes API from a machine, once. Throws an `ApiOutageError` if the API does not respond. */
-export async function tryApi<T>(machine: Machine, options: CallOptions, call: ApiCall<T>): Promise<T> {
+/** Calls the Kubernetes API from a host, once. Throws an `ApiOutageError` if the API does not respond. */
+export async function tryApi<T>(host: Host, options: CallOptions, call: ApiCall<T>): Promise<T> {
   const { what, program, kubeconfig = ADMIN_KUBECONFIG, timeoutSeconds = 30 } = options;
   try {
-    return await call(await machine.kubernetes({ kubeconfig, timeoutMs: timeoutSeconds * 1000 }));
+    return await call(await host.kubernetes({ kubeconfig, timeoutMs: timeoutSeconds * 1000 }));
   } catch (error) {
     throw explainFailure(error, what, program);
   }
@@ -32,6 +32,6 @@ export async function tryApi<T>(machine: Machine, options: CallOptions, call: Ap
  * Calls the API as the administrator, and repeats `call` during an outage. An attempt without a response may have been applied,
  * so Conflict, AlreadyExists and NotFound can be the result of the caller's own change.
  */
-export function callApi<T>(server: Machine, context: Context, what: string, call: ApiCall<T>): Promise<T> {
+export function callApi<T>(server: Host, context: Context, what: string, call: ApiCall<T>): Promise<T> {
   return waitForApi(context, () => tryApi(server, { what, program: context.program }, call));
 }

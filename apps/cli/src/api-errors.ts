@@ -6,7 +6,7 @@ import { CommandError } from "./command.ts";
 /** The API did not respond. A request that failed in this way may still have been applied. */
 export class ApiOutageError extends CommandError {}
 
-/** A machine's kubeconfig, or a file that it refers to, cannot be used. */
+/** A host's kubeconfig, or a file that it refers to, cannot be used. */
 export class KubeconfigError extends CommandError {}
 
 /** The API reports these with status 500, like permanent errors such as that of a broken admission webhook. */

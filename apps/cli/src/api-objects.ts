@@ -6,7 +6,7 @@ import { KubeError, when } from "@cluster-os/kube/error";
 import { pathOf, resourceOfDefinition, RESOURCES } from "@cluster-os/kube/resource";
 import { tryApi, type ApiCall } from "./api-call.ts";
 import { CommandError } from "./command.ts";
-import type { Machine } from "./machines.ts";
+import type { Host } from "./hosts.ts";
 
 /** Identifies the command that created an object. */
 const REQUEST_ANNOTATION = "cluster-os.dev/request-id";
@@ -22,17 +22,17 @@ export interface ObjectQuery {
 }
 
 /** Reads a cluster-scoped object, without waiting for the API. Returns undefined if it or its CRD does not exist. */
-export function readObject<T>(machine: Machine, query: ObjectQuery): Promise<T | undefined> {
+export function readObject<T>(host: Host, query: ObjectQuery): Promise<T | undefined> {
   const { resource, name, kubeconfig, timeoutSeconds = 4 } = query;
   const what = `read ${resource.plural}`;
   const path = pathOf(resourceOfDefinition(resource), name === undefined ? {} : { name });
-  return tryApi(machine, { what, kubeconfig, timeoutSeconds }, (client) =>
+  return tryApi(host, { what, kubeconfig, timeoutSeconds }, (client) =>
     client.request<T>(what, { method: "GET", path }).catch(when(({ isNotFound }) => isNotFound, undefined)),
   );
 }
 
 /** Lists all ClusterNodes. Returns undefined while they cannot be read. */
-export async function listClusterNodes(server: Machine): Promise<readonly ClusterNodeObject[] | undefined> {
+export async function listClusterNodes(server: Host): Promise<readonly ClusterNodeObject[] | undefined> {
   const query = { resource: ClusterNode, timeoutSeconds: 30 };
   try {
     return (await readObject<{ readonly items: readonly ClusterNodeObject[] }>(server, query))?.items;

@@ -1,18 +1,18 @@
 import type { NodeStatus } from "@cluster-os/api";
-import type { Machine, Observation } from "./machines.ts";
+import type { Host, Observation } from "./hosts.ts";
 
 /** Problems that mark a node that is no longer a member, and so has a stale view of the cluster. */
 const EXCLUDED_KINDS: readonly string[] = ["revoked", "identity-yielded"];
 
-/** Picks the best-informed machine: a running server, otherwise a member, otherwise any that responds. */
+/** Picks the best-informed host: a running server, otherwise a member, otherwise any that responds. */
 export function pickBestInformed(
-  machines: readonly Machine[],
+  hosts: readonly Host[],
   observations: readonly Observation[],
-): Machine | undefined {
+): Host | undefined {
   const [best] = observations
     .flatMap(({ machine, status }) => (status === undefined ? [] : [{ name: machine, rank: rank(status) }]))
     .sort((left, right) => right.rank - left.rank);
-  return machines.find(({ name }) => name === best?.name);
+  return hosts.find(({ name }) => name === best?.name);
 }
 
 /** Whether the node is still a member of its cluster, as far as it knows. */

@@ -8,7 +8,7 @@ import { resourceOfDefinition } from "@cluster-os/kube/resource";
 import { callApi } from "./api-call.ts";
 import { unlessConflict } from "./api-objects.ts";
 import type { Context } from "./command.ts";
-import type { Machine } from "./machines.ts";
+import type { Host } from "./hosts.ts";
 
 export interface Configuration extends KubeObject {
   readonly spec: ClusterConfigurationSpec;
@@ -18,12 +18,12 @@ export const CONFIGURATIONS = resourceOfDefinition<Configuration>(ClusterConfigu
 export const CONFIGURATION = { name: CLUSTER_CONFIGURATION_NAME };
 
 interface Target {
-  readonly machine: Machine;
+  readonly host: Host;
   readonly context: Context;
 }
 
-export function readConfiguration({ machine, context }: Target): Promise<Configuration> {
-  return callApi(machine, context, "read the ClusterConfiguration", (client) =>
+export function readConfiguration({ host, context }: Target): Promise<Configuration> {
+  return callApi(host, context, "read the ClusterConfiguration", (client) =>
     client.get(CONFIGURATIONS, CONFIGURATION),
   );
 }
@@ -35,7 +35,7 @@ export async function changeConfiguration(
 ): Promise<Configuration> {
   const { metadata, spec } = await readConfiguration(target);
   const patch = { metadata: { resourceVersion: metadata.resourceVersion }, spec: change(spec) };
-  const changed = await callApi(target.machine, target.context, "change the ClusterConfiguration", (client) =>
+  const changed = await callApi(target.host, target.context, "change the ClusterConfiguration", (client) =>
     unlessConflict(client.patch(CONFIGURATIONS, CONFIGURATION, patch)),
   );
   return changed ?? changeConfiguration(target, change);

@@ -1,5 +1,5 @@
 import type { Clock, Rng } from "@cluster-os/std";
-import type { LabView, Machine } from "./machines.ts";
+import type { LabView, Host } from "./hosts.ts";
 
 /** Where a command writes. */
 export interface Output {
@@ -20,7 +20,7 @@ export interface Context {
   /** The machines of the lab on this host. */
   readonly lab: LabView;
   /** The local host, for commands that run on a cluster node. */
-  readonly thisMachine: Machine;
+  readonly localHost: Host;
   /** Reads at most `maxBytes` from the start of a file on this host. */
   readonly readFile: (path: string, maxBytes: number) => Promise<Uint8Array>;
   /** Asks the user a yes-or-no question. Without a terminal, the answer is no. */

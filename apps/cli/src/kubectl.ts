@@ -1,7 +1,7 @@
 import { ApiOutageError } from "./api-errors.ts";
 import { CommandError, type Context } from "./command.ts";
 import { observe } from "./site.ts";
-import type { Machine, Observation } from "./machines.ts";
+import type { Host, Observation } from "./hosts.ts";
 import { waitForApi } from "./wait-for-api.ts";
 import { hasStartingServer, isMember } from "./best-informed.ts";
 
@@ -16,20 +16,17 @@ export function kubectlCommand(args: readonly string[]): readonly string[] {
 }
 
 /** Returns a ready server, which has the administrator's kubeconfig, if there is one. */
-export function pickServer(
-  machines: readonly Machine[],
-  observations: readonly Observation[],
-): Machine | undefined {
+export function pickServer(hosts: readonly Host[], observations: readonly Observation[]): Host | undefined {
   const servers = observations.filter(
     ({ status }) => status?.role === "server" && status.kubernetes.state === "ready" && isMember(status),
   );
-  return machines.find(({ name }) => name === servers[0]?.machine);
+  return hosts.find(({ name }) => name === servers[0]?.machine);
 }
 
 /** Like `pickServer`, but throws an error that explains why there is none. */
-export async function findServer(machines: readonly Machine[], context: Context): Promise<Machine> {
-  const observations = await observe(machines);
-  const server = pickServer(machines, observations);
+export async function findServer(hosts: readonly Host[], context: Context): Promise<Host> {
+  const observations = await observe(hosts);
+  const server = pickServer(hosts, observations);
   if (server !== undefined) return server;
   const [only] = observations;
   if (observations.length === 1 && only?.status?.role === "worker") {
@@ -46,6 +43,6 @@ export async function findServer(machines: readonly Machine[], context: Context)
 }
 
 /** Like `findServer`, but waits for a server that is starting. */
-export function waitForServer(machines: readonly Machine[], context: Context): Promise<Machine> {
-  return waitForApi(context, () => findServer(machines, context));
+export function waitForServer(hosts: readonly Host[], context: Context): Promise<Host> {
+  return waitForApi(context, () => findServer(hosts, context));
 }

@@ -1,17 +1,17 @@
 import { OVERVIEW_PATH, overviewToShow, type ClusterOverview } from "@cluster-os/api";
 import { readFrom } from "./doctor/read.ts";
-import type { Machine } from "./machines.ts";
+import type { Host } from "./hosts.ts";
 
 export async function readOverview(
-  machine: Machine | undefined,
+  host: Host | undefined,
   nowMs: number,
 ): Promise<ClusterOverview | undefined> {
-  return overviewToShow(machine && (await readFrom(machine, ["cat", OVERVIEW_PATH])), nowMs);
+  return overviewToShow(host && (await readFrom(host, ["cat", OVERVIEW_PATH])), nowMs);
 }
 
 /** The lines of `cluster-os status` about SLURM, backups and alerts. Storage and JupyterHub have sections of their own. */
-export async function describeOverview(machine: Machine | undefined, nowMs: number): Promise<string> {
-  const { slurm, backups, alerts, receivers } = (await readOverview(machine, nowMs)) ?? {};
+export async function describeOverview(host: Host | undefined, nowMs: number): Promise<string> {
+  const { slurm, backups, alerts, receivers } = (await readOverview(host, nowMs)) ?? {};
   return [
     slurm === undefined ? "" : `SLURM: ${slurm}\n`,
     backups === undefined ? "" : `Backups: ${backups}\n`,

@@ -1,5 +1,5 @@
 import { CommandError } from "./command.ts";
-import type { Captured } from "./machines.ts";
+import type { Captured } from "./hosts.ts";
 
 /** The output of a program that succeeded. Otherwise throws "cannot WHAT" with the last line of its error output. */
 export function outputOf(what: string, { exitCode, stdout, stderr }: Captured, program: string): string {

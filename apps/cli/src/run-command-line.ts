@@ -13,7 +13,7 @@ export async function runCommandLine<C extends Context>(
   try {
     const { command: found, args } = commands.resolve(SYNONYMS.get(word) ?? word, rest);
     command = found;
-    if (asksForHelp(command, args)) {
+    if (isHelpRequest(command, args)) {
       context.stdout.write(commands.helpOf(command));
       return 0;
     }
@@ -35,7 +35,7 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** kubectl handles --help itself, and the arguments after "--" belong to another program. */
-function asksForHelp({ name }: Command, args: readonly string[]): boolean {
+function isHelpRequest({ name }: Command, args: readonly string[]): boolean {
   if (name === "kubectl") return false;
   const [own = []] = [args.includes("--") ? args.slice(0, args.indexOf("--")) : args];
   return own.includes("--help") || own.includes("-h");

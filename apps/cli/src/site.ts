@@ -2,26 +2,26 @@ import { ApiOutageError } from "./api-errors.ts";
 import { CommandError, type Context } from "./command.ts";
 import { waitForApi } from "./wait-for-api.ts";
 import { hasStartingServer, isMember } from "./best-informed.ts";
-import type { LocalApi, Machine, LabMachine, Observation } from "./machines.ts";
+import type { LocalApi, Host, LabMachine, Observation } from "./hosts.ts";
 
 /** The target of the commands: the lab's machines if there is a lab, and otherwise the local host. */
 export type Site =
-  | { readonly kind: "lab"; readonly machines: readonly LabMachine[] }
-  | { readonly kind: "node"; readonly machines: readonly [Machine] };
+  | { readonly kind: "lab"; readonly hosts: readonly LabMachine[] }
+  | { readonly kind: "node"; readonly hosts: readonly [Host] };
 
 /** A running lab takes precedence, because a lab host is never the intended target itself. */
-export async function findSite({ lab, thisMachine }: Context): Promise<Site> {
+export async function findSite({ lab, localHost }: Context): Promise<Site> {
   const machines = await lab.machines();
-  return machines.length > 0 ? { kind: "lab", machines } : { kind: "node", machines: [thisMachine] };
+  return machines.length > 0 ? { kind: "lab", hosts: machines } : { kind: "node", hosts: [localHost] };
 }
 
-/** Resolves a command's machine argument. On a node, it defaults to that node. */
-export async function findMachine(word: string | undefined, context: Context): Promise<Machine> {
+/** Resolves a command's argument N. On a node, it defaults to that node. */
+export async function findHost(word: string | undefined, context: Context): Promise<Host> {
   const site = await findSite(context);
-  if (word === undefined && site.kind === "node") return context.thisMachine;
+  if (word === undefined && site.kind === "node") return context.localHost;
   if (word !== undefined) return findLabMachine(word, context);
   throw new CommandError("N is missing: in a lab, this command needs a machine", {
-    hint: `name one of ${site.machines.map(({ name }) => name).join(", ")}`,
+    hint: `name one of ${site.hosts.map(({ name }) => name).join(", ")}`,
   });
 }
 
@@ -60,16 +60,16 @@ export async function findLabMachine(word: string, context: Context): Promise<La
  */
 export async function findServer(context: Context, except?: string): Promise<LocalApi> {
   const site = await findSite(context);
-  if (site.kind === "node") return context.thisMachine.api();
-  const observations = await observe(site.machines);
-  const servers = site.machines.filter((_, at) => {
+  if (site.kind === "node") return context.localHost.api();
+  const observations = await observe(site.hosts);
+  const servers = site.hosts.filter((_, at) => {
     const status = observations[at]?.status;
     return status?.role === "server" && status.kubernetes.state === "ready" && isMember(status);
   });
   const isExcepted = (at: number): boolean => observations[at]?.status?.name === except;
   const [server] = servers.sort(
     (left, right) =>
-      Number(isExcepted(site.machines.indexOf(left))) - Number(isExcepted(site.machines.indexOf(right))),
+      Number(isExcepted(site.hosts.indexOf(left))) - Number(isExcepted(site.hosts.indexOf(right))),
   );
   if (server) return server.api();
   const Failure = hasStartingServer(observations) ? ApiOutageError : CommandError;
@@ -90,7 +90,7 @@ export async function findNode(word: string, context: Context): Promise<string> 
   if (/^(n-[a-z2-7]{10}|ed25519:[0-9a-f]{64})$/.test(word)) return word;
   const site = await findSite(context);
   if (site.kind === "lab") {
-    const machine = site.machines.find(({ name, number }) => word === name || word === String(number));
+    const machine = site.hosts.find(({ name, number }) => word === name || word === String(number));
     const name = machine && ((await observe([machine]))[0]?.status?.name ?? (await machine.lastNodeName()));
     if (name !== undefined) return name;
   }
@@ -99,19 +99,19 @@ export async function findNode(word: string, context: Context): Promise<string> 
   });
 }
 
-/** Queries all machines concurrently. */
-export function observe(machines: readonly Machine[]): Promise<readonly Observation[]> {
-  return Promise.all(machines.map(observeOne));
+/** Queries all hosts concurrently. */
+export function observe(hosts: readonly Host[]): Promise<readonly Observation[]> {
+  return Promise.all(hosts.map(observeOne));
 }
 
-async function observeOne(machine: Machine): Promise<Observation> {
-  const seen = { machine: machine.name, isRunning: await machine.isRunning() };
+async function observeOne(host: Host): Promise<Observation> {
+  const seen = { machine: host.name, isRunning: await host.isRunning() };
   if (!seen.isRunning) {
-    const fault = await machine.fault?.();
+    const fault = await host.fault?.();
     return { ...seen, ...(fault === undefined ? {} : { fault }), status: undefined, statusError: undefined };
   }
   try {
-    return { ...seen, status: await (await machine.api()).status(), statusError: undefined };
+    return { ...seen, status: await (await host.api()).status(), statusError: undefined };
   } catch (error) {
     return {
       ...seen,

@@ -1,9 +1,9 @@
 import type { AutopilotStatus, ClusterStatus, MemberList, MeshStatus } from "@cluster-os/api";
 import { quantity } from "@cluster-os/std";
 import { renderTable } from "./output/table.ts";
-import type { Observation } from "./machines.ts";
+import type { Observation } from "./hosts.ts";
 
-/** An observation with the machine's last known node name, for when it does not respond. */
+/** An observation with the host's last known node name, for when it does not respond. */
 export interface NamedObservation extends Observation {
   readonly lastName: string | undefined;
 }
@@ -24,7 +24,7 @@ export function renderStatus(
   const observer = seen.find(({ status }) => status?.mesh !== undefined)?.status;
   const sections = [
     renderHead(seen, cluster),
-    renderMachines(seen, cluster),
+    renderHosts(seen, cluster),
     renderAutopilot(cluster?.controlPlane.autopilot),
     observer?.mesh === undefined ? "" : renderMesh(observer.name, observer.mesh, nowMs),
     renderFindings(seen, cluster, program),
@@ -90,8 +90,8 @@ export function renderAutopilot(autopilot: AutopilotStatus | undefined): string 
   return `Autopilot (roles epoch ${epoch}, target of ${quantity(wanted, "voter")}): ${act}${reason}${wait}\n`;
 }
 
-/** Lists the machines with their nodes, followed by the nodes that match no machine. */
-function renderMachines(seen: readonly NamedObservation[], cluster: ClusterStatus | undefined): string {
+/** Lists the hosts with their nodes, followed by the nodes that match no host. */
+function renderHosts(seen: readonly NamedObservation[], cluster: ClusterStatus | undefined): string {
   const nodes = cluster?.nodes ?? [];
   const rowOf = (
     machine: string,
@@ -128,7 +128,7 @@ function renderFindings(
   const isOut = ({ lastName }: NamedObservation): boolean => lastName !== undefined && left.has(lastName);
   const findings = [
     ...seen.flatMap((one) =>
-      isOut(one) ? describeDeparture(one, program) : describeMachineProblems(one, program),
+      isOut(one) ? describeDeparture(one, program) : describeHostProblems(one, program),
     ),
     ...(cluster === undefined ? [] : describeFailedNodes(seen, cluster)),
     ...(cluster === undefined ? [] : describeQuorum(cluster)),
@@ -136,7 +136,7 @@ function renderFindings(
   return findings.length === 0 ? "" : `Problems:\n${findings.map((finding) => `  ${finding}\n`).join("")}`;
 }
 
-function describeMachineProblems(
+function describeHostProblems(
   { machine, isRunning, status, statusError, lastName }: NamedObservation,
   program: string,
 ): readonly string[] {

@@ -6,11 +6,11 @@ import { FakeLab, FakeMachine, nodeStatus, type, WAITING } from "./support.ts";
 
 const rng = seededRng(5);
 const authority = generateSigningKey(rng);
-const founder = generateIdentity(rng).nodeId;
+const initialMember = generateIdentity(rng).nodeId;
 const sealingKey = generateAgreementKey(rng).publicKey;
 const genesis = createGenesis({
-  founders: [{ nodeId: founder, index: 1, sealingKey, wireguardKey: sealingKey }],
-  servers: [founder],
+  founders: [{ nodeId: initialMember, index: 1, sealingKey, wireguardKey: sealingKey }],
+  servers: [initialMember],
   addressPlan: { mesh: "10.86.0.0/16", pods: "10.112.0.0/12", services: "10.87.0.0/16" },
   authority,
   ringKey: { id: 1, key: new Uint8Array(32) },
@@ -25,7 +25,7 @@ const entry = signAuditEntry(
     previous: auditHash(genesis.bytes),
     at: 0,
     by: "the founders",
-    event: { kind: "genesis", founders: [founder], servers: [founder] },
+    event: { kind: "genesis", founders: [initialMember], servers: [initialMember] },
   },
   authority,
 );

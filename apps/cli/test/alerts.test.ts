@@ -48,7 +48,7 @@ describe("alerts", () => {
       const machine = new FakeMachine(1);
       const report = { server: "n-a", deliveries: [{ receiver: "ntfy" }], problems: [], ...change };
       const api = { ...(await machine.api()), testAlerts: async () => report };
-      return type("alerts test", { thisMachine: Object.assign(machine, { api: async () => api }) });
+      return type("alerts test", { localHost: Object.assign(machine, { api: async () => api }) });
     };
     expect(await run({})).to.include({ exitCode: 0, stdout: "ntfy: delivered from n-a\n" });
     expect(await run({ deliveries: [{ receiver: "email", error: "535" }] })).to.include({
@@ -61,7 +61,7 @@ describe("alerts", () => {
     });
   });
 
-  it("`status` has a line while alerts are known to reach no person", async () => {
+  it("`status` has a line while alerts are known to reach no administrator", async () => {
     const hasLine = async (receivers: string[] | undefined): Promise<boolean> => {
       const machine = new FakeMachine(1);
       machine.capture = async (argv) => ({

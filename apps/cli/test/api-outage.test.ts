@@ -48,11 +48,11 @@ describe("commands during an outage of the API", () => {
   });
 
   it("fails at once on a worker, in a stopped lab, and if the API rejects the request", async () => {
-    const thisMachine = new FakeMachine(2, nodeStatus(2, { ...STARTING, role: "worker" }));
+    const localHost = new FakeMachine(2, nodeStatus(2, { ...STARTING, role: "worker" }));
     const stopped = new FakeLab(Object.assign(new FakeMachine(1), { on: false }));
     const { lab } = labWith(() => rejection(403, "Forbidden", "connection refused"));
     const { lab: broken } = labWith(() => rejection(500, "InternalError", "failed calling webhook"));
-    for (const site of [{ thisMachine }, { lab: stopped }, { lab }, { lab: broken }]) {
+    for (const site of [{ localHost }, { lab: stopped }, { lab }, { lab: broken }]) {
       const { exitCode, stderr } = await type("user add ada", site);
       expect(exitCode).to.equal(1);
       expect(stderr).not.to.include(NOTICE);
@@ -78,7 +78,7 @@ describe("commands during an outage of the API", () => {
     });
   }
 
-  it("`user add` recognizes the user that its unanswered request created", async () => {
+  it("`user add` recognizes the user that a request without a response created", async () => {
     const { exitCode, stdout } = await type(
       "user add ada --no-wait",
       interruptedCreate((sent) => sent),
@@ -93,7 +93,7 @@ describe("commands during an outage of the API", () => {
     expect(stderr).to.include("already exists");
   });
 
-  it("`image remove` succeeds if its unanswered request removed the image", async () => {
+  it("`image remove` succeeds if a request without a response removed the image", async () => {
     const name = "example.org/app:1";
     let importedImages = [{ name }];
     const patches = [CUT_OFF, rejection(409, "Conflict")];

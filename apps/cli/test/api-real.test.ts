@@ -216,7 +216,7 @@ describe("the CLI's Kubernetes client, for a user who may not read the kubeconfi
       stderr: "cat: /etc/kubernetes/admin.conf: Permission denied\n",
     };
     machine.kubernetes = (access) => openKubeClient(machine, () => expect.fail("it connected"), access);
-    const { exitCode, stderr } = await type("user list", { thisMachine: machine });
+    const { exitCode, stderr } = await type("user list", { localHost: machine });
     expect(exitCode).to.equal(1);
     expect(stderr).to.include("cannot list the users: /etc/kubernetes/admin.conf").and.include("as root");
   });

@@ -19,7 +19,7 @@ describe("backup snapshot", () => {
     return snapshot(args, context as unknown as Context, program).then(() => output, String);
   };
 
-  it("says where the files are, takes a new one each time, and keeps twenty", async () => {
+  it("prints where the files are, takes a new one each time, and keeps twenty", async () => {
     expect(await run()).to.include(".snap/_manual-2026-03-04T143000Z_1");
     for (let count = 1; count < 20; count++) await run();
     expect(await run()).to.include("Removed manual-2026-03-04T143000Z");

@@ -9,30 +9,30 @@ const { clusterId: _, ...ALONE } = nodeStatus(1, STARTING);
 
 const CASES: readonly {
   readonly title: string;
-  readonly answers: readonly (NodeStatus | Error)[];
+  readonly responses: readonly (NodeStatus | Error)[];
   readonly expected: string | undefined;
 }[] = [
-  { title: "undefined if none responds", answers: [new Error("silent")], expected: undefined },
-  { title: "one that responds", answers: [new Error("silent"), ALONE], expected: "m2" },
-  { title: "a member", answers: [ALONE, nodeStatus(2, { role: "worker" })], expected: "m2" },
-  { title: "a server", answers: [nodeStatus(1, { role: "worker" }), nodeStatus(2)], expected: "m2" },
+  { title: "undefined if none responds", responses: [new Error("timed out")], expected: undefined },
+  { title: "one that responds", responses: [new Error("timed out"), ALONE], expected: "m2" },
+  { title: "a member", responses: [ALONE, nodeStatus(2, { role: "worker" })], expected: "m2" },
+  { title: "a server", responses: [nodeStatus(1, { role: "worker" }), nodeStatus(2)], expected: "m2" },
   {
     title: "a running server",
-    answers: [nodeStatus(1, { lifecycle: "converge" }), nodeStatus(2)],
+    responses: [nodeStatus(1, { lifecycle: "converge" }), nodeStatus(2)],
     expected: "m2",
   },
   {
     title: "a worker rather than a server that was revoked",
-    answers: [revoked(nodeStatus(1)), nodeStatus(2, { role: "worker" })],
+    responses: [revoked(nodeStatus(1)), nodeStatus(2, { role: "worker" })],
     expected: "m2",
   },
-  { title: "a revoked node if there is no other", answers: [revoked(nodeStatus(1))], expected: "m1" },
+  { title: "a revoked node if there is no other", responses: [revoked(nodeStatus(1))], expected: "m1" },
 ];
 
 describe("the best-informed machine", () => {
-  for (const { title, answers, expected } of CASES) {
+  for (const { title, responses, expected } of CASES) {
     it(`is ${title}`, async () => {
-      const machines = answers.map((answer, at) => new FakeMachine(at + 1, answer));
+      const machines = responses.map((response, at) => new FakeMachine(at + 1, response));
       expect(pickBestInformed(machines, await observe(machines))?.name).to.equal(expected);
     });
   }

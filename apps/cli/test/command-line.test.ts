@@ -184,8 +184,8 @@ describe("kubectl", () => {
   }
 
   it("names the servers when run on a worker", async () => {
-    const thisMachine = new FakeMachine(2, nodeStatus(2, { role: "worker" }));
-    const { stderr } = await type("kubectl get nodes", { thisMachine });
+    const localHost = new FakeMachine(2, nodeStatus(2, { role: "worker" }));
+    const { stderr } = await type("kubectl get nodes", { localHost });
     expect(stderr).to.include("this node is a worker").and.include("on a server: n-aaaaaaaaaa");
   });
 });
@@ -194,7 +194,7 @@ describe("members", () => {
   it("prints a table", async () =>
     expectGolden("members.txt", (await type("members", { lab: new FakeLab(new FakeMachine(1)) })).stdout));
   it("prints JSON", async () => {
-    const { stdout } = await type("members -o json", { thisMachine: new FakeMachine(1) });
+    const { stdout } = await type("members -o json", { localHost: new FakeMachine(1) });
     expectGolden("members.json", stdout);
     expect(JSON.parse(stdout)).to.deep.equal(MEMBERS);
   });

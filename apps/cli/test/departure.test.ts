@@ -90,15 +90,15 @@ describe("cluster-os drain", () => {
   });
 
   it("reduces the number of voters only with --anyway", async () => {
-    const [held, asked] = [
+    const [held, forced] = [
       server(1, { held: SECOND, reason: "no worker is healthy" }),
       server(1, {}, [FIRST]),
     ];
     const { exitCode, stderr } = await type(`drain ${SECOND}`, { lab: new FakeLab(held) });
     expect(exitCode).to.equal(1);
     expect(stderr).to.include(`${SECOND} cannot be demoted: no worker is healthy`).and.include("--anyway");
-    await type(`drain ${SECOND} --anyway`, { lab: new FakeLab(asked) });
-    expect(asked.ran[0]).to.equal(patchCommand("anyway", true));
+    await type(`drain ${SECOND} --anyway`, { lab: new FakeLab(forced) });
+    expect(forced.ran[0]).to.equal(patchCommand("anyway", true));
   });
 
   it("warns only when a single voter remains", async () => {

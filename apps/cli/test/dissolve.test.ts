@@ -6,7 +6,10 @@ const ANNOTATE =
 
 function server(...problems: readonly string[]): FakeMachine {
   const status = nodeStatus(1);
-  return new FakeMachine(1, { ...status, problems: problems.map((kind) => ({ kind, message: "said" })) });
+  return new FakeMachine(1, {
+    ...status,
+    problems: problems.map((kind) => ({ kind, message: "a problem" })),
+  });
 }
 
 describe("cluster-os dissolve", () => {

@@ -90,7 +90,7 @@ describe("cluster-os doctor", () => {
   it("on a node, examines that node", async () => {
     const lab = new FakeLab();
     lab.isPossible = false;
-    const { exitCode, stdout } = await type("doctor", { lab, thisMachine: machine(1) });
+    const { exitCode, stdout } = await type("doctor", { lab, localHost: machine(1) });
     expect({ exitCode, stdout }).to.deep.equal({
       exitCode: 0,
       stdout: "m1 (n-aaaaaaaaaa): no problems found\n",
@@ -141,7 +141,7 @@ describe("cluster-os doctor", () => {
   it("reports that it could not try connections", async () => {
     const one = machine(1);
     one.outputs.delete("perl");
-    expect((await type("doctor", { thisMachine: one })).stdout).to.include("could not be read: connections");
+    expect((await type("doctor", { localHost: one })).stdout).to.include("could not be read: connections");
   });
 
   it("lists the sources that it could not read", async () => {

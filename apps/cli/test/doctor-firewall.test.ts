@@ -10,7 +10,7 @@ const [A, B] = NAMES;
 
 /** The firewall findings of `doctor` for the first node: run on that node, or with more nodes from the lab host. */
 async function findings(first: NamespaceNode, ...others: readonly NamespaceNode[]) {
-  const site = others.length === 0 ? { thisMachine: first } : { lab: new FakeLab(first, ...others) };
+  const site = others.length === 0 ? { localHost: first } : { lab: new FakeLab(first, ...others) };
   const [report] = DoctorReport.parse(JSON.parse((await type("doctor -o json", site)).stdout));
   return report!.findings.filter(({ kind }) => kind === "foreign-firewall");
 }

@@ -28,7 +28,7 @@ const neighbour = (on: InterfaceFacts | { name: string }, change: Partial<Neighb
   interface: on.name,
   address: "fe80::9",
   isRouter: false,
-  answers: true,
+  isReachable: true,
   ...change,
 });
 const unit = (name: string, change: Partial<UnitFacts> = {}): UnitFacts => ({
@@ -87,7 +87,7 @@ function facts(change: Partial<HostFacts> = {}): HostFacts {
       canSetClock: true,
     },
     certificates: [{ path: "/a.crt", validFrom: NOW_MS - 100 * DAY_MS, validTo: NOW_MS + 265 * DAY_MS }],
-    api: { isReady: true, answer: "ok" },
+    api: { isReady: true, response: "ok" },
     nowMs: NOW_MS,
     ...change,
   };
@@ -298,7 +298,7 @@ const CASES: readonly Case[] = [
     facts: alone(
       [ETH0],
       neighbour(ETH0, { isRouter: true }),
-      neighbour(ETH0, { address: "fe80::2", answers: false }),
+      neighbour(ETH0, { address: "fe80::2", isReachable: false }),
     ),
     expected: ["client-isolation error: answers, and not fe80::2: the switch"],
   },
@@ -524,7 +524,7 @@ const CASES: readonly Case[] = [
   },
   {
     name: "an unreachable API",
-    facts: facts({ api: { isReady: false, answer: "connection refused" } }),
+    facts: facts({ api: { isReady: false, response: "connection refused" } }),
     expected: ["api-unreachable error: connection refused"],
   },
   {
@@ -561,7 +561,7 @@ const CASES: readonly Case[] = [
     facts: facts({
       kernel: { ...(facts().kernel as NonNullable<HostFacts["kernel"]>), hasTun: false },
       disks: [{ path: "/", sizeBytes: 20 * GIB, availableBytes: GIB }],
-      api: { isReady: false, answer: "no route" },
+      api: { isReady: false, response: "no route" },
     }),
     expected: ["kernel-feature error: tunnel", "api-unreachable error: no route", "disk-short warning: /"],
   },
@@ -578,12 +578,12 @@ describe("doctor reads", () => {
       { dst: "10.0.0.4", dev: "eth0", state: ["INCOMPLETE"] },
       { dst: "ff02::1", dev: "eth0", state: ["NOARP"] },
     ]);
-    const on = { interface: "eth0", isRouter: false, answers: true };
+    const on = { interface: "eth0", isRouter: false, isReachable: true };
     expect(readNeighbours({ table })).to.deep.equal([
       { ...on, address: "fe80::1", isRouter: true },
       { ...on, address: "10.0.0.1", isRouter: true },
       { ...on, address: "fe80::2" },
-      { ...on, address: "10.0.0.3", answers: false },
+      { ...on, address: "10.0.0.3", isReachable: false },
     ]);
   });
 
@@ -591,11 +591,11 @@ describe("doctor reads", () => {
     const hardware = "52:54:00:00:00:01";
     const from = (...addresses: readonly string[]) =>
       addresses.map((one) => `64 bytes from ${one}%eth0: icmp_seq=1 ttl=64 time=0.1 ms\n`).join("");
-    const on = { interface: "eth0", answers: true };
-    const answers = [
+    const on = { interface: "eth0", isReachable: true };
+    const replies = [
       { interface: "eth0", nodes: from("fe80::5", "fe80::9", "fe80::7"), routers: from("fe80::7") },
     ];
-    expect(readNeighbours({ table: "[]", answers, own: ["fe80::5"] })).to.deep.equal([
+    expect(readNeighbours({ table: "[]", replies, own: ["fe80::5"] })).to.deep.equal([
       { ...on, address: "fe80::9", isRouter: false },
       { ...on, address: "fe80::7", isRouter: true },
     ]);

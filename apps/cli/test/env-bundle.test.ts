@@ -3,7 +3,7 @@ import { describeError } from "@cluster-os/std";
 import { expect } from "chai";
 import { readBundle } from "../src/commands/env/bundle.ts";
 import { ImageStore } from "../src/commands/env/store.ts";
-import { thisMachine } from "../src/drivers/this-machine.ts";
+import { localHost } from "../src/drivers/local-host.ts";
 import { captureIn, ID, makeBundle, useDirectory } from "./env-fixtures.ts";
 import { FakeLab, FakeMachine, type } from "./support.ts";
 
@@ -13,7 +13,7 @@ const STORE = "system/environments";
 describe("env: bundles", function () {
   this.timeout(120_000);
   const file = useDirectory();
-  const store = (capture = captureIn(file(""))) => new ImageStore({ ...thisMachine, capture }, "cluster-os");
+  const store = (capture = captureIn(file(""))) => new ImageStore({ ...localHost, capture }, "cluster-os");
   const bundle = async (image: string) => readBundle(await makeBundle(file, image));
 
   it("rejects a bundle with any byte changed or missing", async () => {

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { environmentPrefix, STORAGE_MOUNT_POINT } from "@cluster-os/api";
 import { writeBundle } from "../src/commands/env/bundle.ts";
-import { thisMachine } from "../src/drivers/this-machine.ts";
-import type { Machine } from "../src/machines.ts";
+import { localHost } from "../src/drivers/local-host.ts";
+import type { Host } from "../src/hosts.ts";
 
 export const ID = "0123456789abcdef";
 
@@ -47,11 +47,11 @@ export async function makeBundle(
 }
 
 /** Runs commands on this host, with `root` in place of the shared file system. */
-export function captureIn(root: string, fileSystem = "ceph"): Machine["capture"] {
+export function captureIn(root: string, fileSystem = "ceph"): Host["capture"] {
   return (argv, options) => {
     if (argv.includes("--file-system"))
       return Promise.resolve({ exitCode: 0, stdout: fileSystem, stderr: "" });
     const moved = argv.map((word) => word.replace(STORAGE_MOUNT_POINT, root));
-    return thisMachine.capture(moved, options);
+    return localHost.capture(moved, options);
   };
 }

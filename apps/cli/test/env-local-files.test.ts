@@ -36,7 +36,7 @@ describe("env: local files", function () {
     expect(leftOut).to.include.members([".env", "data.csv", "deploy", "venv", "a"]);
   });
 
-  it("gives a folder another checksum only when its content changes", async () => {
+  it("gives a directory another checksum only when its content changes", async () => {
     write("setup.py");
     const { sha256 } = await find(".");
     utimesSync(file("setup.py"), 1, 1);
@@ -52,7 +52,7 @@ describe("env: local files", function () {
     "-r absent.txt": 'line 1: "absent.txt" was not found',
     "./large.whl": "the limit is 256 MiB",
   })) {
-    it(`refuses ${line}`, async () => {
+    it(`rejects ${line}`, async () => {
       write("home/key");
       for (const name of ["link.whl", "link.txt"]) symlinkSync("home/key", file(name));
       truncateSync(file("large.whl", ""), 257 * 2 ** 20);

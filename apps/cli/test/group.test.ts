@@ -70,7 +70,7 @@ describe("group: with a real API server", function () {
   });
   after(() => api?.[Symbol.asyncDispose]());
 
-  it("refuses the name of a privileged group in the API too", async () => {
+  it("rejects the name of a privileged group in the API too", async () => {
     const created = kubectl("create --validate=false -f -", [clusterGroupObject("docker")]);
     expect(await created.catch(describeError)).to.include("reserved for a system group");
   });

@@ -109,7 +109,7 @@ describe("cluster-os image", function () {
 
   it("stages all blobs, or none if the file has changed since the check", async () => {
     const staging = join(directory, "staging");
-    const machine: UploadTarget["machine"] = {
+    const host: UploadTarget["host"] = {
       async capture([program = "", ...args], options) {
         // The result must not depend on this host's free space.
         if (program === "stat") return { exitCode: 0, stdout: "4096 100000 100000", stderr: "" };
@@ -123,7 +123,7 @@ describe("cluster-os image", function () {
     };
     const archive = await tarOf(ociFiles(image, NAME));
     const images = await read(archive);
-    const upload = () => uploadBlobs(file, images, { machine, program: "cluster-os", staging });
+    const upload = () => uploadBlobs(file, images, { host, program: "cluster-os", staging });
     await writeFile(file, overwrite(archive, 1_000_000));
     expect(await failure(upload())).to.contain("cannot copy");
     expect(await readdir(staging)).to.deep.equal([]);

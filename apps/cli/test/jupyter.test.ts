@@ -33,13 +33,13 @@ describe("JupyterHub on the command line", function () {
   this.timeout(120_000);
 
   it("status shows root the address, the fingerprint and the setup code", async () => {
-    const thisMachine = withJupyter(1);
-    expect((await type("status", { thisMachine })).stdout).to.include(
+    const localHost = withJupyter(1);
+    expect((await type("status", { localHost })).stdout).to.include(
       "JupyterHub: https://cluster-os.local, ready\n  CA SHA-256: AB:CD\n  Setup code: 7K2M-Q9XD-04TB-HW5E",
     );
-    thisMachine.outputs.clear();
-    thisMachine.objects.clear();
-    expect((await type("status", { thisMachine })).stdout).to.include("not run as root");
+    localHost.outputs.clear();
+    localHost.objects.clear();
+    expect((await type("status", { localHost })).stdout).to.include("not run as root");
   });
 
   it("up prints the setup code to a terminal, and not to a log", async () => {

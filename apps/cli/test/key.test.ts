@@ -32,7 +32,7 @@ describe("cluster-os key", () => {
         "",
       ].join("\n"),
     );
-    expect(lab.present[0]!.polls, "asks the server").to.equal(0);
+    expect(lab.present[0]!.polls, "queries the server").to.equal(0);
   });
 
   it("reports the progress if the rotation takes too long", async () => {
@@ -57,15 +57,15 @@ describe("cluster-os key", () => {
   });
 
   it("shows a revoked node's own view when run on that node", async () => {
-    const thisMachine = new FakeMachine(1, revoked(nodeStatus(1)));
-    thisMachine.ringKeys = [report("active", [1, 1, 1])];
-    const { exitCode } = await type("key status", { lab: new FakeLab(), thisMachine });
+    const localHost = new FakeMachine(1, revoked(nodeStatus(1)));
+    localHost.ringKeys = [report("active", [1, 1, 1])];
+    const { exitCode } = await type("key status", { lab: new FakeLab(), localHost });
     expect(exitCode).to.equal(0);
   });
 
   it("names the servers on a worker", async () => {
     const worker = new FakeMachine(1, nodeStatus(1, { role: "worker" }));
-    const { exitCode, stderr } = await type("key rotate", { lab: new FakeLab(), thisMachine: worker });
+    const { exitCode, stderr } = await type("key rotate", { lab: new FakeLab(), localHost: worker });
     expect(exitCode).to.equal(1);
     expect(stderr).to.include("only a server can rotate the ring key");
   });

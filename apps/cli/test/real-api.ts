@@ -2,9 +2,9 @@ import type { Readable, Writable } from "node:stream";
 import type { ApiServer } from "@cluster-os/tools/api-server";
 import { execa } from "execa";
 import { openKubeClient } from "../src/drivers/kube-client.ts";
-import { thisMachine } from "../src/drivers/this-machine.ts";
+import { localHost } from "../src/drivers/local-host.ts";
 import { dialFrom } from "../src/lab/drivers/tunnel.ts";
-import type { Machine } from "../src/machines.ts";
+import type { Host } from "../src/hosts.ts";
 
 /** A lab machine that runs its commands on this host. */
 export const LOCAL_MACHINE = {
@@ -14,14 +14,14 @@ export const LOCAL_MACHINE = {
 } as unknown as Parameters<typeof dialFrom>[0];
 
 /** Reaches the API server as a node does. */
-export function directly({ kubeconfig }: Pick<ApiServer, "kubeconfig">): Machine["kubernetes"] {
-  return (access) => thisMachine.kubernetes({ ...access, kubeconfig });
+export function directly({ kubeconfig }: Pick<ApiServer, "kubeconfig">): Host["kubernetes"] {
+  return (access) => localHost.kubernetes({ ...access, kubeconfig });
 }
 
 /** Reaches the API server as a lab's host does. */
-export function throughRelay({ kubeconfig }: Pick<ApiServer, "kubeconfig">): Machine["kubernetes"] {
+export function throughRelay({ kubeconfig }: Pick<ApiServer, "kubeconfig">): Host["kubernetes"] {
   return (access) =>
-    openKubeClient(thisMachine, (host, port) => dialFrom(LOCAL_MACHINE, host, port), {
+    openKubeClient(localHost, (host, port) => dialFrom(LOCAL_MACHINE, host, port), {
       ...access,
       kubeconfig,
     });

@@ -173,7 +173,7 @@ describe("restoring a cluster, with real API servers and restic", function () {
   });
   after(() => Promise.all(servers.map((server) => server[Symbol.asyncDispose]())));
 
-  it("exports only what users made, and names an image that the node lacks", async () => {
+  it("exports only what users created, and names an image that the node lacks", async () => {
     const text = await site.shell("cat state/state.json");
     const titles = parseState(text).items.map(titleOf);
     expect(titles, titles.join("\n")).to.have.length(18);

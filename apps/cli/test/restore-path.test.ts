@@ -33,7 +33,7 @@ describe("restoring one path, with the real restic", function () {
   const helper = join(LIBEXEC, "storage-restore");
   const listing = (path: string): Promise<string> =>
     site.shell(`cd '${path}'; find . -printf '%p %U:%G %m %n %l %T@\\n' | sort; getfacl -n . text; cat text`);
-  const refuse = async (_plan: unknown, overwrites: boolean): Promise<void> => {
+  const decline = async (_plan: unknown, overwrites: boolean): Promise<void> => {
     if (overwrites) throw new Error("not confirmed");
   };
   let choice: Choice;
@@ -47,7 +47,7 @@ describe("restoring one path, with the real restic", function () {
   });
 
   it("returns a deleted directory with owners, links, times and ACLs, without a confirmation", async () => {
-    await restorePath(site.session({ approve: refuse }), choice, "/home/ada/a:[1]*", "/home/ada/work");
+    await restorePath(site.session({ approve: decline }), choice, "/home/ada/a:[1]*", "/home/ada/work");
     expect(await listing("new/home/ada/work")).to.equal(await listing("old/home/ada/a:[1]*"));
     expect(await site.shell("ls new/system/restore; stat -c %a new/system/restore")).to.equal("lock\n700");
   });
@@ -56,7 +56,7 @@ describe("restoring one path, with the real restic", function () {
     await site.shell(`top=$PWD; cd new/home/ada/work; echo edited >text; touch newer; rm -r sub hard
       ln -s $top/elsewhere sub; ln -s $top/elsewhere/file hard`);
     const paths = ["/home/ada/a:[1]*", "/home/ada/work"] as const;
-    expect(await failureOf(restorePath(site.session({ approve: refuse }), choice, ...paths))).to.include(
+    expect(await failureOf(restorePath(site.session({ approve: decline }), choice, ...paths))).to.include(
       "not confirmed",
     );
     expect(await site.shell("cat new/home/ada/work/text")).to.equal("edited");

@@ -31,11 +31,11 @@ describe("cluster-os revoke", () => {
   });
 
   it("uses the node's own bootstrap when run on a node", async () => {
-    const thisMachine = ready(1, "worker");
+    const localHost = ready(1, "worker");
     const key = `ed25519:${"c".repeat(64)}`;
-    const { stdout } = await type(`revoke ${key} -o json`, { lab: new FakeLab(), thisMachine });
-    expect(thisMachine.ran).to.deep.equal([`revoke ${key}`]);
-    expect(JSON.parse(stdout)).to.deep.equal(thisMachine.revoked);
+    const { stdout } = await type(`revoke ${key} -o json`, { lab: new FakeLab(), localHost });
+    expect(localHost.ran).to.deep.equal([`revoke ${key}`]);
+    expect(JSON.parse(stdout)).to.deep.equal(localHost.revoked);
   });
 
   it("reports an invalid node name, and a lab without a server", async () => {

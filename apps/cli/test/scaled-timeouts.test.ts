@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { LOCAL_API } from "@cluster-os/api";
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { expect } from "chai";
-import { thisMachine } from "../src/drivers/this-machine.ts";
+import { localHost } from "../src/drivers/local-host.ts";
 import { nodeStatus } from "./support.ts";
 
 describe("a command on a node with a timeoutScale", () => {
@@ -25,6 +25,6 @@ describe("a command on a node with a timeoutScale", () => {
   });
 
   it("keeps the client that has learned the scale", async () => {
-    expect(await thisMachine.api()).to.equal(await thisMachine.api());
+    expect(await localHost.api()).to.equal(await localHost.api());
   });
 });

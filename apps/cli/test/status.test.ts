@@ -82,9 +82,9 @@ describe("status", () => {
   });
 
   it("of the node it runs on", async () => {
-    const thisMachine = new FakeMachine(2);
-    thisMachine.cluster = clusterStatus();
-    const { stdout } = await type("status", { thisMachine });
+    const localHost = new FakeMachine(2);
+    localHost.cluster = clusterStatus();
+    const { stdout } = await type("status", { localHost });
     expect(stdout).to.include("3 of 3 voters healthy").and.include("n-cccccccccc");
   });
 

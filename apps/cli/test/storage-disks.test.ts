@@ -49,15 +49,15 @@ describe("cluster-os storage, on a loop device and without storage-agent", funct
   });
 
   it("lists a blank disk, adds it without a question, and can call off its removal", async () => {
-    const silent = host(() => expect.fail("it asked"));
-    await showDisks(silent);
+    const unprompted = host(() => expect.fail("it asked"));
+    await showDisks(unprompted);
     expect(output).to.include(`Can be added:\n  ${device} (3.2 GB) is blank`);
-    await addDisk(silent, device);
+    await addDisk(unprompted, device);
     const added = { uuid: await storageDiskUuid(device), name: "3.2 GB", bytes: 3 * 2 ** 30 };
-    expect(await failureOf(removeDisk(silent, added.uuid!))).to.include("do not disconnect");
-    expect(await readAddedDisks(silent)).to.deep.equal([{ ...added, remove: true }]);
-    await addDisk(silent, device);
-    expect(await readAddedDisks(silent)).to.deep.equal([added]);
+    expect(await failureOf(removeDisk(unprompted, added.uuid!))).to.include("do not disconnect");
+    expect(await readAddedDisks(unprompted)).to.deep.equal([{ ...added, remove: true }]);
+    await addDisk(unprompted, device);
+    expect(await readAddedDisks(unprompted)).to.deep.equal([added]);
   });
 
   it("erases only the data that the user has confirmed", async () => {
@@ -88,13 +88,13 @@ describe("cluster-os storage, on a loop device and without storage-agent", funct
     "is a Cluster-OS system disk": 'echo name=cluster-os-data | sfdisk --label gpt --no-tell-kernel "$1"',
     "is smaller than 2 GiB": 'truncate --size 1G disk; losetup --set-capacity "$1"',
   }))
-    it(`refuses a disk that ${reason}`, async () => {
+    it(`rejects a disk that ${reason}`, async () => {
       sh(script);
       expect(await failureOf(addDisk(host(), device))).to.include(reason);
       expect(await storageDiskUuid(device)).to.equal(undefined);
     });
 
-  it("refuses a disk that is held as a mount holds it, and what is not a disk", async () => {
+  it("rejects a disk that is held as a mount holds it, and what is not a disk", async () => {
     await using _held = await fs.promises.open(device, fs.constants.O_EXCL);
     expect(await failureOf(addDisk(host(), device))).to.include("is in use");
     for (const word of [`${state}/disk`, `${state}/missing`, state, ""])

@@ -8,7 +8,7 @@ import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
 import { execa } from "execa";
 import { redactJson, redactText } from "../src/commands/support-bundle/redact.ts";
-import type { Machine } from "../src/machines.ts";
+import type { Host } from "../src/hosts.ts";
 import { FakeMachine, MEMBERS, NAMES, type } from "./support.ts";
 
 const KEY = Buffer.alloc(32, 251).toString("base64");
@@ -67,7 +67,7 @@ describe("cluster-os support-bundle", function () {
   beforeEach(async () => void (file = join(await mkdtemp(join(tmpdir(), "bundle-")), "b.tar.gz")));
   afterEach(() => rm(join(file, ".."), { recursive: true }));
 
-  function server(uid = "0"): Machine {
+  function server(uid = "0"): Host {
     const fake = new FakeMachine(1);
     const outputs: Record<string, string> = { id: uid, base64: btoa(config) };
     const reportOf = (node: string) => ({ [node === NAMES[1] ? "status.txt" : "../status.txt"]: "remote" });
@@ -90,7 +90,7 @@ describe("cluster-os support-bundle", function () {
       }),
     };
   }
-  const run = (thisMachine = server()) => type(`support-bundle ${file}`, { thisMachine });
+  const run = (localHost = server()) => type(`support-bundle ${file}`, { localHost });
   const tar = async (flags: string) => (await execa("tar", [flags, file])).stdout;
 
   it("writes a private archive without secrets, and names a node whose report is invalid", async () => {

@@ -33,7 +33,7 @@ import { readFileStart } from "../src/drivers/files.ts";
 import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
 import type { LabContext, LabControl, LabUpOptions } from "../src/lab/control.ts";
 import { runCommandLine } from "../src/run-command-line.ts";
-import type { Captured, KubeAccess, LabMachine, LogChoice, Machine } from "../src/machines.ts";
+import type { Captured, KubeAccess, LabMachine, LogChoice, Host } from "../src/hosts.ts";
 
 export const NAMES = ["n-aaaaaaaaaa", "n-bbbbbbbbbb", "n-cccccccccc"] as const;
 export const NOW_MS = 1_700_000_000_000;
@@ -199,10 +199,10 @@ export class FakeMachine implements LabMachine {
     Promise.resolve(void this.ran.push(JSON.stringify(choice))).then(() => 0);
 
   #storage(path: string): Captured | undefined {
-    const answer = (stdout: string | undefined): Captured =>
+    const respond = (stdout: string | undefined): Captured =>
       stdout === undefined ? { exitCode: 1, stdout: "", stderr: "" } : { exitCode: 0, stdout, stderr: "" };
-    if (path === STORAGE_AGENT_PATH) return answer(this.storageReport && path);
-    if (path === STORAGE_REPORT_PATH) return answer(JSON.stringify(this.storageReport));
+    if (path === STORAGE_AGENT_PATH) return respond(this.storageReport && path);
+    if (path === STORAGE_REPORT_PATH) return respond(JSON.stringify(this.storageReport));
     return undefined;
   }
 
@@ -281,13 +281,13 @@ export async function type(
   line: string,
   {
     lab = new FakeLab(),
-    thisMachine = absent(),
+    localHost = absent(),
     isTerminal = false,
     secondsPerClockRead = 1,
     confirm = () => Promise.resolve(false),
   }: {
     lab?: LabControl;
-    thisMachine?: Machine;
+    localHost?: Host;
     isTerminal?: boolean;
     secondsPerClockRead?: number;
     confirm?: (question: string) => Promise<boolean>;
@@ -306,7 +306,7 @@ export async function type(
     program: "cluster-os",
     version: "0.1.0",
     lab,
-    thisMachine,
+    localHost,
     readFile: readFileStart,
     confirm,
     clock: { now: () => (seconds += secondsPerClockRead) * 1000, wallTime: () => NOW_MS },
@@ -432,6 +432,6 @@ function voters(...failed: readonly number[]) {
 }
 
 /** A host that is not a node, so nothing listens on its socket. */
-function absent(): Machine {
+function absent(): Host {
   return new FakeMachine(0, new Error("bootstrap is not running on this machine"));
 }

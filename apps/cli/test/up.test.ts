@@ -148,12 +148,12 @@ describe("up", () => {
       const machines = await boot(options);
       const [first] = lab.present;
       const idle: string[] = [NAMES[0], NAMES[0], NAMES[1]];
-      const ask = first?.capture;
-      if (first && ask) {
+      const original = first?.capture;
+      if (first && original) {
         first.capture = (argv) => {
           first.outputs.set("sinfo", `${idle.join("\n")}\n`);
           if (argv[0] === "sinfo") idle.push(NAMES[2]);
-          return ask(argv);
+          return original(argv);
         };
       }
       return machines;

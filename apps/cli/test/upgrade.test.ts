@@ -25,10 +25,10 @@ describe("cluster-os upgrade", () => {
   const none = new FakeLab();
 
   it("shows the plan and changes nothing without --yes", async () => {
-    const thisMachine = serverWith(report({ state: "planned" }, "v1.34.4", "v1.34.4"));
-    const { exitCode, stdout } = await type("upgrade kubernetes new.deb", { lab: none, thisMachine });
+    const localHost = serverWith(report({ state: "planned" }, "v1.34.4", "v1.34.4"));
+    const { exitCode, stdout } = await type("upgrade kubernetes new.deb", { lab: none, localHost });
     expect(exitCode).to.equal(0);
-    expect(thisMachine.ran).to.deep.equal([
+    expect(localHost.ran).to.deep.equal([
       `upgrade ${JSON.stringify({ package: resolve("new.deb"), confirmed: false })}`,
     ]);
     expect(stdout).to.equal(
@@ -44,22 +44,22 @@ describe("cluster-os upgrade", () => {
   });
 
   it("prints only the final result as JSON", async () => {
-    const thisMachine = serverWith(
+    const localHost = serverWith(
       report({ what: "asked" }, "v1.34.4"),
       report({ what: "all machines run it", state: "done" }, "v1.35.4"),
     );
-    const { stdout } = await type("upgrade kubernetes new.deb --yes -o json", { lab: none, thisMachine });
+    const { stdout } = await type("upgrade kubernetes new.deb --yes -o json", { lab: none, localHost });
     expect(JSON.parse(stdout)).to.include({ state: "done" });
   });
 
   it("follows the upgrade to its end, and prints each change", async () => {
-    const thisMachine = serverWith(
+    const localHost = serverWith(
       report({ what: "asked" }, "v1.34.4"),
       report({ what: "n-b is upgraded" }, "v1.34.4"),
       report({ what: "n-b is upgraded" }, "v1.34.4"),
       report({ what: "all machines run it", state: "done" }, "v1.35.4", "v1.35.4", "v1.34.4"),
     );
-    const { exitCode, stdout } = await type("upgrade kubernetes new.deb --yes", { lab: none, thisMachine });
+    const { exitCode, stdout } = await type("upgrade kubernetes new.deb --yes", { lab: none, localHost });
     expect(exitCode).to.equal(0);
     expect(stdout).to.equal(
       [
@@ -79,7 +79,7 @@ describe("cluster-os upgrade", () => {
     const stopped = report({ state: "stopped", what: "n-b: no space left" }, "v1.34.4");
     const { exitCode, stdout } = await type("upgrade kubernetes new.deb --yes", {
       lab: none,
-      thisMachine: serverWith(stopped),
+      localHost: serverWith(stopped),
     });
     expect(exitCode).to.equal(1);
     expect(stdout).to.include("n-b: no space left");
@@ -87,11 +87,11 @@ describe("cluster-os upgrade", () => {
 
   it("prints its status, also as JSON", async () => {
     const now = report({ what: "n-b is upgraded" }, "v1.34.4");
-    const thisMachine = serverWith(now);
-    expect((await type("upgrade status", { lab: none, thisMachine })).stdout).to.include(
+    const localHost = serverWith(now);
+    expect((await type("upgrade status", { lab: none, localHost })).stdout).to.include(
       "n-b is upgraded\nNODE",
     );
-    const { stdout } = await type("upgrade status -o json", { lab: none, thisMachine });
+    const { stdout } = await type("upgrade status -o json", { lab: none, localHost });
     expect(JSON.parse(stdout)).to.deep.equal(now);
   });
 
@@ -115,8 +115,8 @@ describe("cluster-os upgrade BUNDLE", () => {
     nodes: [{ name: "n-a", role: "server", version: "0.2.0", state: "pending" }],
   });
   const run = async (words: string, ...releases: (ReleaseReport | undefined)[]) => {
-    const thisMachine = Object.assign(serverWith(report({ state: "none" })), { releases });
-    return { ...(await type(`upgrade ${words}`, { lab: new FakeLab(), thisMachine })), ran: thisMachine.ran };
+    const localHost = Object.assign(serverWith(report({ state: "none" })), { releases });
+    return { ...(await type(`upgrade ${words}`, { lab: new FakeLab(), localHost })), ran: localHost.ran };
   };
 
   it("only shows the plan with --dry-run, even with --yes", async () => {

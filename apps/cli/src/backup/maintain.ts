@@ -16,7 +16,7 @@ export async function maintain(
   const { damage, lastCheck } = record;
   if (damage && !checkAll) return;
   const isCheckDue = checkAll || !lastCheck || Math.abs(Date.parse(at) - Date.parse(lastCheck.at)) > CHECK_MS;
-  const begin = (step: string): ((line: string) => void) => {
+  const startStep = (step: string): ((line: string) => void) => {
     report(step);
     return (line) => report([step, ...(/[\d.]+% .*/.exec(line) ?? [])].join(": "));
   };
@@ -24,13 +24,13 @@ export async function maintain(
     const part = ((lastCheck?.part ?? 0) % CHECK_PARTS) + 1;
     await run(
       ["check", checkAll ? "--read-data" : `--read-data-subset=${part}/${CHECK_PARTS}`],
-      begin("checking the repository"),
+      startStep("checking the repository"),
     );
     await save({ lastCheck: { at, part }, damage: undefined });
   }
   // Only a backup of the same cluster and file system replaces another, and an incomplete one never replaces a complete one.
   await run(
     ["forget", `--host=${host}`, "--group-by=host,tags", ...KEEP, ...(isCheckDue ? ["--prune"] : [])],
-    begin("removing expired backups"),
+    startStep("removing expired backups"),
   );
 }

@@ -10,7 +10,7 @@ export async function runService([word]: readonly string[], context: Context): P
   const mode = RUN_MODES.find((one) => one === word);
   if (!mode) throw new UsageError(`to back up, use: ${context.program} backup now`);
   const server = await Server.find(context);
-  const { name } = await (await server.machine.api()).status();
+  const { name } = await (await server.host.api()).status();
   const stop = new AbortController();
   onShutdown(() => stop.abort(new Error("the backup was stopped")));
   const runner: Runner = {

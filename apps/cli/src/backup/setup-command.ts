@@ -91,11 +91,11 @@ export async function setup(args: readonly string[], context: Context): Promise<
 async function prepareDisk(
   device: string,
   isConfirmed: boolean,
-  { thisMachine, confirm, stderr }: Context,
+  { localHost, confirm, stderr }: Context,
 ): Promise<boolean> {
   if (process.getuid?.() !== 0)
     throw new CommandError("only root may prepare a disk", { hint: "the same command with sudo" });
-  const { role } = await (await thisMachine.api()).status();
+  const { role } = await (await localHost.api()).status();
   const isNew = await formatDisk(
     device,
     async (question) => isConfirmed || (await confirm?.(question)) === true,

@@ -64,7 +64,7 @@ export async function setUp(session: SetupSession, request: SetupRequest): Promi
   const secret = { ...stored.secret, password: previousPassword, ...request.secret, ...ssh?.secret };
   if (target.startsWith("s3:") && !secret.accessKeyId)
     throw new UsageError("an S3 target needs --access-key ID");
-  // An interrupted setup must not leave a repository whose password nobody has.
+  // An interrupted setup must not leave a repository whose password is stored nowhere.
   if (!stored.secret.password) await storeSecret(api, { password: previousPassword });
   const { password, backups } = await check(
     session,

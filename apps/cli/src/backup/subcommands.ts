@@ -46,7 +46,7 @@ export async function now(args: readonly string[], context: Context): Promise<nu
   context.stderr.write("Backing up. It continues if you press Ctrl-C or log out\n");
   const ended = new AbortController();
   const [{ exitCode }] = await Promise.all([
-    server.machine.capture(["systemctl", "start", unit]).finally(() => ended.abort()),
+    server.host.capture(["systemctl", "start", unit]).finally(() => ended.abort()),
     follow(server, ended.signal),
   ]);
   const nowMs = context.clock.wallTime();

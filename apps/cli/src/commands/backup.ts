@@ -80,5 +80,5 @@ async function forward(word: string, args: readonly string[], context: Context):
     { ...Object.fromEntries(options), output: { type: "string", short: "o" } },
     { names: ["TARGET"], optional: 1 },
   );
-  return (await Server.find(context)).machine.run(["cluster-os", "backup", word, ...args]);
+  return (await Server.find(context)).host.run(["cluster-os", "backup", word, ...args]);
 }

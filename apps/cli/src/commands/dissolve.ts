@@ -5,8 +5,8 @@ import { annotating } from "../api-objects.ts";
 import { parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
 import { waitForServer } from "../kubectl.ts";
-import type { Machine } from "../machines.ts";
-import { findMachine, observe } from "../site.ts";
+import type { Host } from "../hosts.ts";
+import { findHost, observe } from "../site.ts";
 import { waitForApi } from "../wait-for-api.ts";
 
 export const dissolve: Command = {
@@ -30,7 +30,7 @@ export const dissolve: Command = {
       { yes: { type: "boolean" } },
       { names: ["N"], optional: 1 },
     );
-    const server = await waitForServer([await findMachine(positionals[0], context)], context);
+    const server = await waitForServer([await findHost(positionals[0], context)], context);
     const [seen] = await observe([server]);
     const { clusterId = "", problems = [], members } = seen?.status ?? {};
     if (!problems.some(({ kind }) => kind === "other-cluster")) {
@@ -57,7 +57,7 @@ export const dissolve: Command = {
  * An attempt without a response may have been applied. A retry must then not reach the cluster that the node
  * has joined.
  */
-async function abandon(server: Machine, clusterId: string, { program, stdout }: Context): Promise<void> {
+async function abandon(server: Host, clusterId: string, { program, stdout }: Context): Promise<void> {
   const [seen] = await observe([server]);
   if (seen?.status === undefined) throw new ApiOutageError(seen?.statusError ?? `${server.name} is off`);
   if (seen.status.clusterId !== clusterId) return;

@@ -8,7 +8,7 @@ import type { HostFacts } from "../doctor/facts.ts";
 import { gatherFacts, unread } from "../doctor/gather.ts";
 import { renderReport } from "../doctor/render.ts";
 import { findLabMachine, findSite } from "../site.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 
 export const doctor: Command = {
   name: "doctor",
@@ -28,10 +28,10 @@ export const doctor: Command = {
       { names: ["N"], optional: 1 },
     );
     const format = parseFormat(values.output);
-    const machines = await choose(positionals[0], context);
-    const gathered = await Promise.all(machines.map((machine) => gather(machine, context)));
+    const hosts = await choose(positionals[0], context);
+    const gathered = await Promise.all(hosts.map((host) => gather(host, context)));
     const all = gathered.filter((facts) => facts !== undefined);
-    const reports = machines.map(({ name }, at) => report(name, gathered[at], all));
+    const reports = hosts.map(({ name }, at) => report(name, gathered[at], all));
     context.stdout.write(
       format === "json" ? `${JSON.stringify(reports, undefined, 2)}\n` : renderReport(reports),
     );
@@ -39,16 +39,16 @@ export const doctor: Command = {
   },
 };
 
-async function choose(word: string | undefined, context: Context): Promise<readonly Machine[]> {
+async function choose(word: string | undefined, context: Context): Promise<readonly Host[]> {
   if (word !== undefined) return [await findLabMachine(word, context)];
-  const { machines } = await findSite(context);
-  return machines;
+  const { hosts } = await findSite(context);
+  return hosts;
 }
 
-/** Returns undefined for a machine that is powered off. */
-async function gather(machine: Machine, { clock, pollMs }: Context): Promise<HostFacts | undefined> {
-  if (!(await machine.isRunning())) return undefined;
-  return gatherFacts(machine, { nowMs: clock.wallTime(), retryMs: 3 * pollMs });
+/** Returns undefined for a lab machine that is powered off. */
+async function gather(host: Host, { clock, pollMs }: Context): Promise<HostFacts | undefined> {
+  if (!(await host.isRunning())) return undefined;
+  return gatherFacts(host, { nowMs: clock.wallTime(), retryMs: 3 * pollMs });
 }
 
 function report(

@@ -9,7 +9,7 @@ import { openProgress } from "../output/progress.ts";
 import { findNode, findSite, observe } from "../site.ts";
 import { StopGuard } from "../storage/guards.ts";
 import { waitForApi } from "../wait-for-api.ts";
-import type { Observation } from "../machines.ts";
+import type { Observation } from "../hosts.ts";
 
 const CLUSTER_NODES = resourceOfDefinition(ClusterNode);
 
@@ -93,9 +93,9 @@ async function setRetiring(node: string, retiring: Retiring | undefined, context
     what: `${retiring === undefined ? "uncordon" : "cordon"} ${node}`,
     program: context.program,
   };
-  const { machines } = await findSite(context);
+  const { hosts } = await findSite(context);
   const isChanged = await waitForApi(context, async () =>
-    tryApi(await findServer(machines, context), options, call),
+    tryApi(await findServer(hosts, context), options, call),
   );
   context.stdout.write(
     `clusternode.${ClusterNode.group}/${node} patched${isChanged ? "" : " (no change)"}\n`,
@@ -112,9 +112,9 @@ async function evict(node: string, context: Context): Promise<void> {
     `--pod-selector=!${PLACEHOLDER_LABEL}`,
     "--timeout=300s",
   ];
-  const { machines } = await findSite(context);
+  const { hosts } = await findSite(context);
   await waitForApi(context, async () => {
-    const server = await findServer(machines, context);
+    const server = await findServer(hosts, context);
     const exitCode = await server.run(kubectlCommand(words));
     if (exitCode === 0) return;
     // kubectl's progress and error went to the terminal, so another request has to show whether the API is the cause.
@@ -131,12 +131,12 @@ async function handOver(
   context: Context,
   report: (what: string) => void,
 ): Promise<readonly string[]> {
-  const { machines } = await findSite(context);
+  const { hosts } = await findSite(context);
   const deadline = context.clock.now() + HAND_OVER_TIMEOUT_MS;
   let reported: string | undefined;
   let blockedSince: number | undefined;
   for (;;) {
-    const seen = await observe(machines);
+    const seen = await observe(hosts);
     if (isOut(node, seen)) return votersOf(seen);
     const autopilots = seen.flatMap(({ status }) => status?.controlPlane.autopilot ?? []);
     const autopilot = autopilots.find(({ isLeader }) => isLeader) ?? autopilots[0];

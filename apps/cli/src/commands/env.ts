@@ -1,4 +1,5 @@
-import { UsageError, type Command } from "../command.ts";
+import type { Command } from "../command.ts";
+import { runSubcommand } from "../subcommand.ts";
 import { build } from "./env/build.ts";
 import { create, importBundle, remove, retry, update } from "./env/change.ts";
 import { list, lock, show } from "./env/inspect.ts";
@@ -39,13 +40,5 @@ export const env: Command = {
     "--replace             import: make it the new version of an existing environment",
     "-o, --output json     print JSON: the name and the SoftwareEnvironment's status; for `build`, the manifest",
   ],
-  async run([word, ...args], context) {
-    const subcommand = SUBCOMMANDS.get(word ?? "");
-    if (subcommand === undefined) {
-      const what = word === undefined ? "a subcommand is missing" : `unknown subcommand "${word}"`;
-      throw new UsageError(`${what}: expected ${[...SUBCOMMANDS.keys()].join(", ")}`);
-    }
-    await subcommand(args, context);
-    return 0;
-  },
+  run: (args, context) => runSubcommand(SUBCOMMANDS, args, context),
 };

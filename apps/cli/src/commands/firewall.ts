@@ -2,7 +2,7 @@ import type { FirewallReport } from "@cluster-os/api";
 import { quantity } from "@cluster-os/std";
 import { parseFormat, parseWords } from "../arguments.ts";
 import type { Command } from "../command.ts";
-import { findMachine } from "../site.ts";
+import { findHost } from "../site.ts";
 
 export const firewall: Command = {
   name: "firewall",
@@ -23,8 +23,8 @@ export const firewall: Command = {
       { names: ["N"], optional: 1 },
     );
     const format = parseFormat(values.output);
-    const machine = await findMachine(positionals[0], context);
-    const report = await (await machine.api()).firewall();
+    const host = await findHost(positionals[0], context);
+    const report = await (await host.api()).firewall();
     const text = values["dry-run"] === true ? renderChanges(report) : renderFirewall(report);
     context.stdout.write(format === "json" ? `${JSON.stringify(report, undefined, 2)}\n` : text);
     return 0;

@@ -1,4 +1,5 @@
-import { UsageError, type Command } from "../command.ts";
+import type { Command } from "../command.ts";
+import { runSubcommand } from "../subcommand.ts";
 import { SUBCOMMANDS } from "./group/subcommands.ts";
 
 export const group: Command = {
@@ -20,13 +21,5 @@ export const group: Command = {
     "--no-wait                   do not wait up to two minutes for the nodes that are up",
     "-o, --output json           print JSON",
   ],
-  async run([word, ...args], context) {
-    const subcommand = SUBCOMMANDS.get(word ?? "");
-    if (subcommand === undefined) {
-      const what = word === undefined ? "a subcommand is missing" : `unknown subcommand "${word}"`;
-      throw new UsageError(`${what}: expected ${[...SUBCOMMANDS.keys()].join(", ")}`);
-    }
-    await subcommand(args, context);
-    return 0;
-  },
+  run: (args, context) => runSubcommand(SUBCOMMANDS, args, context),
 };

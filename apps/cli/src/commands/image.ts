@@ -7,8 +7,9 @@ import {
 } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseFormat, parseWords } from "../arguments.ts";
-import { CommandError, UsageError, type Command, type Context } from "../command.ts";
+import { CommandError, type Command, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
+import { runSubcommand } from "../subcommand.ts";
 import { changeImages, listImages, listNodes, stateOn, withImages, type NodeState } from "./image/cluster.ts";
 import { fullName, readImages } from "./image/read.ts";
 import { uploadBlobs } from "./image/upload.ts";
@@ -43,15 +44,7 @@ export const image: Command = {
     "--no-wait           import: do not wait for the nodes that are up",
     "-o, --output json   list: print JSON",
   ],
-  async run([word, ...args], context) {
-    const subcommand = SUBCOMMANDS.get(word ?? "");
-    if (subcommand === undefined) {
-      const what = word === undefined ? "a subcommand is missing" : `unknown subcommand "${word}"`;
-      throw new UsageError(`${what}: expected ${[...SUBCOMMANDS.keys()].join(", ")}`);
-    }
-    await subcommand(args, context);
-    return 0;
-  },
+  run: (args, context) => runSubcommand(SUBCOMMANDS, args, context),
 };
 
 async function importArchive(args: readonly string[], context: Context): Promise<void> {
@@ -65,7 +58,7 @@ async function importArchive(args: readonly string[], context: Context): Promise
   const images = await readImages(file, values.name);
   // Fails on a full list before anything is copied.
   withImages(before, images);
-  await uploadBlobs(file, images, { machine: server.machine, program });
+  await uploadBlobs(file, images, { host: server.host, program });
   await changeImages(server, (current) => withImages(current, images));
   if (images.some(({ name }) => name.endsWith(":latest")))
     stderr.write(

@@ -1,6 +1,6 @@
 import { parseWords } from "../arguments.ts";
 import { CommandError, type Command } from "../command.ts";
-import { findMachine } from "../site.ts";
+import { findHost } from "../site.ts";
 
 /** Exists while a node has left its cluster. bootstrap's unit starts only if it is absent. */
 const DEPARTURE = "/var/lib/cluster-os/left";
@@ -15,21 +15,21 @@ export const join: Command = {
   ],
   async run(args, context) {
     const { positionals } = parseWords(args, {}, { names: ["N"], optional: 1 });
-    const machine = await findMachine(positionals[0], context);
-    const isOut = (await machine.capture(["test", "-e", DEPARTURE])).exitCode === 0;
+    const host = await findHost(positionals[0], context);
+    const isOut = (await host.capture(["test", "-e", DEPARTURE])).exitCode === 0;
     if (!isOut) {
-      context.stdout.write(`${machine.name} has not left its cluster, so there is nothing to do\n`);
+      context.stdout.write(`${host.name} has not left its cluster, so there is nothing to do\n`);
       return 0;
     }
     for (const argv of [
       ["rm", DEPARTURE],
       ["systemctl", "start", "cluster-os-bootstrap.service"],
     ]) {
-      const { exitCode, stderr } = await machine.capture(argv);
+      const { exitCode, stderr } = await host.capture(argv);
       if (exitCode !== 0)
-        throw new CommandError(`${argv.join(" ")} failed on ${machine.name}: ${stderr.trim()}`);
+        throw new CommandError(`${argv.join(" ")} failed on ${host.name}: ${stderr.trim()}`);
     }
-    context.stdout.write(`${machine.name} is rejoining its cluster\n`);
+    context.stdout.write(`${host.name} is rejoining its cluster\n`);
     return 0;
   },
 };

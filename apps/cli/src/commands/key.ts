@@ -4,7 +4,7 @@ import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, UsageError, type Command, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
 import { findSite, observe } from "../site.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import { isMember, pickBestInformed } from "../best-informed.ts";
 
 /** A staged key becomes active after 15 s at the latest. */
@@ -65,15 +65,15 @@ function render({ number, stage, members }: RingKeyReport): string {
   return head + renderTable(["MEMBER", "STATUS", "RING KEY"], rows);
 }
 
-async function find(context: Context, role?: "server"): Promise<Machine> {
-  const { machines } = await findSite(context);
-  const observations = await observe(machines);
+async function find(context: Context, role?: "server"): Promise<Host> {
+  const { hosts } = await findSite(context);
+  const observations = await observe(hosts);
   const eligible = observations.filter(
     ({ status }) =>
       status?.clusterId !== undefined && (role === undefined || (status.role === role && isMember(status))),
   );
-  const machine = pickBestInformed(machines, eligible);
-  if (machine) return machine;
+  const host = pickBestInformed(hosts, eligible);
+  if (host) return host;
   const [only] = observations;
   if (observations.length === 1 && only?.status?.role === "worker") {
     const names = only.status.controlPlane.voters.map(({ name }) => name).join(", ");

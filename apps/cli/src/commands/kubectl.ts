@@ -11,8 +11,8 @@ export const kubectl: Command = {
     "host, pass it on standard input: `cluster-os kubectl apply -f - < FILE`.",
   ],
   async run(args, context) {
-    const { machines } = await findSite(context);
-    const server = await findServer(machines, context);
+    const { hosts } = await findSite(context);
+    const server = await findServer(hosts, context);
     return server.run(kubectlCommand(args));
   },
 };

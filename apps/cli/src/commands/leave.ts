@@ -3,9 +3,9 @@ import { delay } from "@cluster-os/std/drivers";
 import { parseWords } from "../arguments.ts";
 import type { Command, Context } from "../command.ts";
 import { openProgress } from "../output/progress.ts";
-import { findMachine } from "../site.ts";
+import { findHost } from "../site.ts";
 import { requireOtherReplicas } from "../storage/guards.ts";
-import type { LocalApi, Machine } from "../machines.ts";
+import type { LocalApi, Host } from "../hosts.ts";
 
 export const leave: Command = {
   name: "leave",
@@ -26,12 +26,12 @@ export const leave: Command = {
       { anyway: { type: "boolean" } },
       { names: ["N"], optional: 1 },
     );
-    const machine = await findMachine(positionals[0], context);
-    const api = await machine.api();
-    await requireOtherReplicas(machine, context);
+    const host = await findHost(positionals[0], context);
+    const api = await host.api();
+    await requireOtherReplicas(host, context);
     if (values.anyway === true) warnOfSingleVoter(await api.status(), context);
     const finished = new AbortController();
-    const progressTask = showProgress(machine, context, finished.signal);
+    const progressTask = showProgress(host, context, finished.signal);
     try {
       const { name, clusterId } = await requestLeave(api, values.anyway ?? false);
       context.stdout.write(`${name} has left cluster ${clusterId}\n`);
@@ -57,13 +57,13 @@ function requestLeave(api: LocalApi, anyway: boolean) {
 }
 
 /** Shows progress, because the promotion of a replacement takes half a minute. */
-async function showProgress(machine: Machine, context: Context, signal: AbortSignal): Promise<void> {
+async function showProgress(host: Host, context: Context, signal: AbortSignal): Promise<void> {
   const progress = openProgress(context.stderr, () => context.clock.now());
   let reported: string | undefined;
   while (!signal.aborted) {
     await delay(context.pollMs, signal).catch(() => undefined);
     if (signal.aborted) break;
-    const status = await (await machine.api()).status(signal).catch(() => undefined);
+    const status = await (await host.api()).status(signal).catch(() => undefined);
     if (status?.leaving === undefined || status.leaving === reported) continue;
     reported = status.leaving;
     progress.step(reported);

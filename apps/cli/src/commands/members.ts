@@ -20,10 +20,10 @@ export const members: Command = {
 };
 
 async function readMembers(context: Context): Promise<MemberList> {
-  const { machines } = await findSite(context);
-  const observations = await observe(machines);
-  const machine = pickBestInformed(machines, observations);
-  if (machine !== undefined) return (await machine.api()).members();
+  const { hosts } = await findSite(context);
+  const observations = await observe(hosts);
+  const host = pickBestInformed(hosts, observations);
+  if (host !== undefined) return (await host.api()).members();
   const reason = observations[0]?.statusError ?? "all lab machines are off";
   throw new CommandError(`cannot get the member list from any node: ${reason}`, {
     hint: `${context.program} status`,

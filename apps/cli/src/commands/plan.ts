@@ -53,8 +53,8 @@ export const resume: Command = {
 };
 
 async function setPause(reason: string | null, done: string, context: Context): Promise<number> {
-  const { machines } = await findSite(context);
-  const server = await waitForServer(machines, context);
+  const { hosts } = await findSite(context);
+  const server = await waitForServer(hosts, context);
   const what = reason === null ? "resume autopilot" : "pause autopilot";
   const call = annotating(ROLES_OBJECT, AUTOPILOT_PAUSE_ANNOTATION, reason);
   // Standard output has only this line, which scripts may read.
@@ -65,8 +65,8 @@ async function setPause(reason: string | null, done: string, context: Context): 
 
 /** Returns the leader's plan, or else that of any server. */
 async function readPlan(context: Context): Promise<AutopilotStatus> {
-  const { machines } = await findSite(context);
-  const plans = (await observe(machines)).flatMap(({ status }) => status?.controlPlane.autopilot ?? []);
+  const { hosts } = await findSite(context);
+  const plans = (await observe(hosts)).flatMap(({ status }) => status?.controlPlane.autopilot ?? []);
   const found = plans.find(({ isLeader }) => isLeader) ?? plans[0];
   if (found) return found;
   throw new CommandError("cannot get autopilot's plan: no server responded with one", {

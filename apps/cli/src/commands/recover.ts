@@ -1,7 +1,7 @@
 import type { RecoverResponse } from "@cluster-os/api";
 import { parseWords } from "../arguments.ts";
 import { UsageError, type Command, type Context } from "../command.ts";
-import { findMachine } from "../site.ts";
+import { findHost } from "../site.ts";
 import { recoverStorage, storageAdvice } from "../storage/recover.ts";
 
 export const recover: Command = {
@@ -27,13 +27,13 @@ export const recover: Command = {
     );
     if (values.storage && values.from !== undefined)
       throw new UsageError("--from names an etcd snapshot, so it cannot be used with --storage");
-    const machine = await findMachine(positionals[0], context);
+    const host = await findHost(positionals[0], context);
     const confirmed = values.yes === true;
-    if (values.storage) return recoverStorage(machine, confirmed);
+    if (values.storage) return recoverStorage(host, confirmed);
     const response = await (
-      await machine.api()
+      await host.api()
     ).recover({ confirmed, ...(values.from !== undefined && { source: values.from }) });
-    const lines = [...describe(response, context), ...(await storageAdvice(machine, context))];
+    const lines = [...describe(response, context), ...(await storageAdvice(host, context))];
     context.stdout.write(`${lines.join("\n")}\n`);
     return response.refusal === undefined ? 0 : 1;
   },

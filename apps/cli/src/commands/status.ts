@@ -35,26 +35,26 @@ export const status: Command = {
     context.stdout.write(
       renderStatus(seen, cluster, { nowMs: context.clock.wallTime(), program: context.program }),
     );
-    const release = await describeRelease(pickBestInformed(site.machines, seen));
+    const release = await describeRelease(pickBestInformed(site.hosts, seen));
     if (release !== "") context.stdout.write(`\n${release}`);
-    const storage = await describeStorage(site.machines, seen, { cluster, nowMs: context.clock.wallTime() });
+    const storage = await describeStorage(site.hosts, seen, { cluster, nowMs: context.clock.wallTime() });
     if (storage !== "") context.stdout.write(`\n${storage}`);
-    const environments = await describeEnvironments(pickBestInformed(site.machines, seen));
+    const environments = await describeEnvironments(pickBestInformed(site.hosts, seen));
     if (environments !== "") context.stdout.write(`\n${environments}`);
-    const jupyter = await describeJupyter(pickBestInformed(site.machines, seen), context.clock.wallTime());
+    const jupyter = await describeJupyter(pickBestInformed(site.hosts, seen), context.clock.wallTime());
     if (jupyter !== "") context.stdout.write(`\n${jupyter}`);
-    const overview = await describeOverview(pickBestInformed(site.machines, seen), context.clock.wallTime());
+    const overview = await describeOverview(pickBestInformed(site.hosts, seen), context.clock.wallTime());
     if (overview !== "") context.stdout.write(`\n${overview}`);
     return 0;
   },
 };
 
 async function observeWithNames(site: Site): Promise<readonly NamedObservation[]> {
-  const observations = await observe(site.machines);
+  const observations = await observe(site.hosts);
   return Promise.all(
     observations.map(async (observation) => {
       const machine =
-        site.kind === "lab" ? site.machines.find(({ name }) => name === observation.machine) : undefined;
+        site.kind === "lab" ? site.hosts.find(({ name }) => name === observation.machine) : undefined;
       const lastName = observation.status?.name ?? (await machine?.lastNodeName());
       return { ...observation, lastName };
     }),
@@ -66,7 +66,7 @@ async function readCluster(
   site: Site,
   seen: readonly NamedObservation[],
 ): Promise<ClusterStatus | undefined> {
-  return (await pickBestInformed(site.machines, seen)?.api())?.cluster();
+  return (await pickBestInformed(site.hosts, seen)?.api())?.cluster();
 }
 
 function noResponseError(seen: readonly NamedObservation[], { program }: Context): CommandError {

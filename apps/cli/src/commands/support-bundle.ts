@@ -3,7 +3,7 @@ import { describeError } from "@cluster-os/std";
 import { parseWords } from "../arguments.ts";
 import { CommandError, UsageError, type Command, type Context } from "../command.ts";
 import { pickServer } from "../kubectl.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import { findSite, observe } from "../site.ts";
 import { writeArchive, type AddReport } from "./support-bundle/archive.ts";
 import { collect, collectNode, Report } from "./support-bundle/collect.ts";
@@ -38,7 +38,7 @@ export const supportBundle: Command = {
     );
     if (values.report) {
       if (positionals.length > 0) throw new UsageError("--report takes no FILE");
-      context.stdout.write(`${JSON.stringify(await collectNode(context.thisMachine))}\n`);
+      context.stdout.write(`${JSON.stringify(await collectNode(context.localHost))}\n`);
       return 0;
     }
     const time = new Date(context.clock.wallTime()).toISOString().replaceAll(/[-:]|\.\d+/g, "");
@@ -51,33 +51,30 @@ export const supportBundle: Command = {
 };
 
 async function findParts(context: Context): Promise<readonly Part[]> {
-  const { kind, machines } = await findSite(context);
-  const observations = await observe(machines);
-  const server = pickServer(machines, observations);
+  const { kind, hosts } = await findSite(context);
+  const observations = await observe(hosts);
+  const server = pickServer(hosts, observations);
   const cluster = server
     ? { name: "cluster", read: () => collect(server, CLUSTER_SOURCES) }
     : missing("cluster", "it needs a ready server");
   if (kind === "lab")
-    return [
-      cluster,
-      ...machines.map((machine) => ({ name: machine.name, read: () => collectNode(machine) })),
-    ];
-  const [machine] = machines;
-  if ((await machine.capture(["id", "-u"])).stdout.trim() !== "0")
+    return [cluster, ...hosts.map((host) => ({ name: host.name, read: () => collectNode(host) }))];
+  const [host] = hosts;
+  if ((await host.capture(["id", "-u"])).stdout.trim() !== "0")
     throw new CommandError("cannot collect a support bundle: only root can read the logs", {
       hint: `sudo ${context.program} support-bundle`,
     });
   const status = observations[0]?.status;
   const others =
     status?.role === "server"
-      ? await otherNodes(machine, status.name)
+      ? await otherNodes(host, status.name)
       : [missing("other-nodes", "only a running server can collect them")];
-  return [cluster, { name: status?.name ?? "this-node", read: () => collectNode(machine) }, ...others];
+  return [cluster, { name: status?.name ?? "this-node", read: () => collectNode(host) }, ...others];
 }
 
 /** Through bootstrap and the mesh, which need neither SSH nor Kubernetes. */
-async function otherNodes(machine: Machine, self: string): Promise<readonly Part[]> {
-  const api = await machine.api();
+async function otherNodes(host: Host, self: string): Promise<readonly Part[]> {
+  const api = await host.api();
   const read = async (name: string): Promise<Report> => {
     const packed = Buffer.from((await api.supportReport(name)).report, "base64");
     return Report.parse(

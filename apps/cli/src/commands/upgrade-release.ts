@@ -2,7 +2,7 @@
 import { RELEASE_TIMEOUT_SECONDS, type ReleaseReport, type ReleaseRequest } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { UsageError, type Context } from "../command.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import { renderTable } from "../output/table.ts";
 import { findServer, waitForServer } from "../site.ts";
 
@@ -43,8 +43,8 @@ export function showRelease(report: ReleaseReport, format: "text" | "json", { st
 }
 
 /** One line for `status`. Empty if no upgrade is unfinished, and on a node that is not a ready server. */
-export async function describeRelease(machine: Machine | undefined): Promise<string> {
-  const report = await machine
+export async function describeRelease(host: Host | undefined): Promise<string> {
+  const report = await host
     ?.api()
     .then((api) => api.release(AbortSignal.timeout(5_000)))
     .catch(() => undefined);

@@ -1,4 +1,5 @@
-import { UsageError, type Command } from "../command.ts";
+import type { Command } from "../command.ts";
+import { runSubcommand } from "../subcommand.ts";
 import type { Input } from "./user/password.ts";
 import { SUBCOMMANDS } from "./user/subcommands.ts";
 
@@ -40,15 +41,7 @@ export function userCommand(stdin: () => Input): Command {
       "--no-wait           add, import, disable, enable: do not wait for the nodes that are up",
       "-o, --output json   print JSON",
     ],
-    async run([word, ...args], context) {
-      const subcommand = SUBCOMMANDS.get(word ?? "");
-      if (subcommand === undefined) {
-        const what = word === undefined ? "a subcommand is missing" : `unknown subcommand "${word}"`;
-        throw new UsageError(`${what}: expected ${[...SUBCOMMANDS.keys()].join(", ")}`);
-      }
-      await subcommand(args, { ...context, stdin });
-      return 0;
-    },
+    run: (args, context) => runSubcommand(SUBCOMMANDS, args, { ...context, stdin }),
   };
 }
 

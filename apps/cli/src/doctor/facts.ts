@@ -45,7 +45,7 @@ export interface NeighbourFacts {
   /** Whether it has recently identified itself as a router. */
   readonly isRouter: boolean;
   /** Whether it responded to the last probe. */
-  readonly answers: boolean;
+  readonly isReachable: boolean;
 }
 
 /** The mesh path to a live peer. */
@@ -139,7 +139,7 @@ export interface HostFacts {
   /**
    * The response of the Kubernetes API through this node's balancer. Undefined before Kubernetes is set up.
    */
-  readonly api: { readonly isReady: boolean; readonly answer: string } | undefined;
+  readonly api: { readonly isReady: boolean; readonly response: string } | undefined;
   /** Absent without the package cluster-os-storage. */
   readonly storage?: StorageFacts | undefined;
   /** Of all nodes. Only a server can read them. */

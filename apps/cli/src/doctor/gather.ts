@@ -3,7 +3,7 @@ import type { ClusterStatus } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseTracking } from "@cluster-os/time";
 import { KUBELET_KUBECONFIG } from "../kubectl.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import { isMember } from "../best-informed.ts";
 import { UNITS } from "./checks/units.ts";
 import type { CertificateFacts, HostFacts, UnitFacts } from "./facts.ts";
@@ -40,31 +40,31 @@ export interface GatherOptions {
 /**
  * Gathers the facts of a running node from its local API, the kernel's files, systemd and Kubernetes' files.
  */
-export async function gatherFacts(machine: Machine, { nowMs, retryMs }: GatherOptions): Promise<HostFacts> {
-  const read = (...argv: readonly string[]) => readFrom(machine, argv);
+export async function gatherFacts(host: Host, { nowMs, retryMs }: GatherOptions): Promise<HostFacts> {
+  const read = (...argv: readonly string[]) => readFrom(host, argv);
   // This runs first and alone, because the load of the other commands could make bootstrap time out.
   const bootstrap = await retryUnhealthy(
-    () => queryBootstrap(machine, retryMs),
+    () => queryBootstrap(host, retryMs),
     ({ status }) => status !== undefined,
     retryMs,
   );
-  const workspace = gatherWorkspace(machine, bootstrap.status);
+  const workspace = gatherWorkspace(host, bootstrap.status);
   const [units, interfaces, neighbours, paths, firewall, memory, disks, kernel, clock, certificates, api] =
     await Promise.all([
-      gatherUnits(machine),
-      gatherInterfaces(machine, bootstrap.status?.discovery.interfaces ?? []),
-      gatherNeighbours(machine, bootstrap.status),
-      gatherPaths(machine, bootstrap.status?.mesh?.peers ?? []),
-      gatherFirewall(machine, bootstrap.status),
+      gatherUnits(host),
+      gatherInterfaces(host, bootstrap.status?.discovery.interfaces ?? []),
+      gatherNeighbours(host, bootstrap.status),
+      gatherPaths(host, bootstrap.status?.mesh?.peers ?? []),
+      gatherFirewall(host, bootstrap.status),
       read("cat", "/proc/meminfo").then((text) => text && parseMemory(text)),
       // df fails on missing paths, but still reports the others.
-      readFrom(machine, ["df", "--block-size=1", "--output=target,size,avail", ...DIRECTORIES], true).then(
+      readFrom(host, ["df", "--block-size=1", "--output=target,size,avail", ...DIRECTORIES], true).then(
         (text) => text && parseDisks(text),
       ),
-      gatherKernel(machine),
-      gatherClock(machine),
-      gatherCertificates(machine),
-      queryApi(machine, retryMs),
+      gatherKernel(host),
+      gatherClock(host),
+      gatherCertificates(host),
+      queryApi(host, retryMs),
     ]);
   return {
     ...bootstrap,
@@ -80,7 +80,7 @@ export async function gatherFacts(machine: Machine, { nowMs, retryMs }: GatherOp
     certificates,
     api,
     ...(await workspace),
-    slurmHealth: await readSlurmHealth(machine),
+    slurmHealth: await readSlurmHealth(host),
     nowMs,
   };
 }
@@ -99,11 +99,11 @@ export function unread(facts: HostFacts): readonly string[] {
 }
 
 async function queryBootstrap(
-  machine: Machine,
+  host: Host,
   retryMs: number,
 ): Promise<Pick<HostFacts, "status" | "statusError" | "cluster">> {
   try {
-    const api = await machine.api();
+    const api = await host.api();
     const status = await api.status();
     const isMember = status.clusterId !== undefined;
     const cluster = () => api.cluster().catch(() => undefined);
@@ -120,9 +120,9 @@ async function queryBootstrap(
   }
 }
 
-async function gatherUnits(machine: Machine): Promise<readonly UnitFacts[] | undefined> {
+async function gatherUnits(host: Host): Promise<readonly UnitFacts[] | undefined> {
   const properties = "--property=Id,LoadState,ActiveState,SubState,Result";
-  const text = await readFrom(machine, ["systemctl", "show", properties, ...UNITS]);
+  const text = await readFrom(host, ["systemctl", "show", properties, ...UNITS]);
   if (text === undefined) return undefined;
   return Promise.all(
     parseUnits(text).map(async (unit) => {
@@ -135,28 +135,28 @@ async function gatherUnits(machine: Machine): Promise<readonly UnitFacts[] | und
         "--no-pager",
         "--quiet",
       ];
-      const lastLine = (await readFrom(machine, argv))?.trim();
+      const lastLine = (await readFrom(host, argv))?.trim();
       return lastLine === undefined || lastLine === "" ? unit : { ...unit, lastLine };
     }),
   );
 }
 
-async function gatherInterfaces(machine: Machine, used: readonly string[]): Promise<HostFacts["interfaces"]> {
+async function gatherInterfaces(host: Host, used: readonly string[]): Promise<HostFacts["interfaces"]> {
   const [text, wirelessList] = await Promise.all([
-    readFrom(machine, ["ip", "-json", "-details", "address"]),
+    readFrom(host, ["ip", "-json", "-details", "address"]),
     // The kernel's list of wireless interfaces. Its first two lines are headings.
-    readFrom(machine, ["cat", "/proc/net/wireless"]),
+    readFrom(host, ["cat", "/proc/net/wireless"]),
   ]);
   const wireless = [...(wirelessList ?? "").matchAll(/^\s*(\S+):/gm)].map(([, name = ""]) => name);
   return text === undefined ? undefined : parseInterfaces(text, { wireless, used });
 }
 
-async function gatherKernel(machine: Machine): Promise<HostFacts["kernel"]> {
+async function gatherKernel(host: Host): Promise<HostFacts["kernel"]> {
   const [filesystems, v1, v2, there] = await Promise.all([
-    readFrom(machine, ["cat", "/proc/filesystems"]),
-    readFrom(machine, ["cat", "/proc/cgroups"]),
-    readFrom(machine, ["cat", "/sys/fs/cgroup/cgroup.controllers"]),
-    readFrom(machine, ["ls", "-d", ...Object.values(KERNEL)], true),
+    readFrom(host, ["cat", "/proc/filesystems"]),
+    readFrom(host, ["cat", "/proc/cgroups"]),
+    readFrom(host, ["cat", "/sys/fs/cgroup/cgroup.controllers"]),
+    readFrom(host, ["ls", "-d", ...Object.values(KERNEL)], true),
   ]);
   if (filesystems === undefined || there === undefined) return undefined;
   const paths = there.split("\n");
@@ -169,20 +169,20 @@ async function gatherKernel(machine: Machine): Promise<HostFacts["kernel"]> {
   };
 }
 
-async function gatherClock(machine: Machine): Promise<HostFacts["clock"]> {
+async function gatherClock(host: Host): Promise<HostFacts["clock"]> {
   const [tracking, first] = await Promise.all([
-    readFrom(machine, ["chronyc", "-n", "-c", "tracking"], true),
-    readFrom(machine, ["cat", "/proc/1/status"]),
+    readFrom(host, ["chronyc", "-n", "-c", "tracking"], true),
+    readFrom(host, ["cat", "/proc/1/status"]),
   ]);
   const bounding = /^CapBnd:\s*([0-9a-f]+)$/m.exec(first ?? "")?.[1] ?? "0";
   const canSetClock = ((BigInt(`0x${bounding}`) >> CAP_SYS_TIME) & 1n) === 1n;
   return { tracking: parseTracking(tracking ?? ""), canSetClock };
 }
 
-async function gatherCertificates(machine: Machine): Promise<readonly CertificateFacts[]> {
+async function gatherCertificates(host: Host): Promise<readonly CertificateFacts[]> {
   const found = await Promise.all(
     CERTIFICATES.map(async (path) => {
-      const pem = await readFrom(machine, ["cat", path]);
+      const pem = await readFrom(host, ["cat", path]);
       return pem === undefined ? [] : parseCertificate(path, pem);
     }),
   );
@@ -197,8 +197,8 @@ export function parseCertificate(path: string, pem: string): readonly Certificat
   return [{ path, validFrom: Date.parse(validFrom), validTo: Date.parse(validTo) }];
 }
 
-async function queryApi(machine: Machine, retryMs: number): Promise<HostFacts["api"]> {
-  if ((await readFrom(machine, ["ls", KUBELET_KUBECONFIG])) === undefined) return undefined;
+async function queryApi(host: Host, retryMs: number): Promise<HostFacts["api"]> {
+  if ((await readFrom(host, ["ls", KUBELET_KUBECONFIG])) === undefined) return undefined;
   const argv = [
     "kubectl",
     `--kubeconfig=${KUBELET_KUBECONFIG}`,
@@ -207,9 +207,9 @@ async function queryApi(machine: Machine, retryMs: number): Promise<HostFacts["a
     "--raw=/readyz",
   ];
   const check = async () => {
-    const { exitCode, stdout, stderr } = await machine.capture(argv);
-    const answer = (exitCode === 0 ? stdout : stderr).trim().split("\n").at(-1) ?? "";
-    return { isReady: exitCode === 0 && stdout.trim() === "ok", answer };
+    const { exitCode, stdout, stderr } = await host.capture(argv);
+    const response = (exitCode === 0 ? stdout : stderr).trim().split("\n").at(-1) ?? "";
+    return { isReady: exitCode === 0 && stdout.trim() === "ok", response };
   };
   return retryUnhealthy(check, ({ isReady }) => isReady, retryMs);
 }

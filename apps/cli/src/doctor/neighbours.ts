@@ -1,6 +1,6 @@
 import type { NodeStatus } from "@cluster-os/api";
 import { waitFor } from "@cluster-os/std/drivers";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import type { NeighbourFacts } from "./facts.ts";
 
 /**
@@ -34,7 +34,7 @@ export interface NeighbourTexts {
   /** `ip -json route show default`. */
   readonly routes?: string;
   /** The output of `ping` for each interface. */
-  readonly answers?: readonly {
+  readonly replies?: readonly {
     readonly interface: string;
     readonly nodes: string;
     readonly routers: string;
@@ -50,14 +50,14 @@ export interface NeighbourTexts {
 export function readNeighbours({
   table,
   routes = "",
-  answers = [],
+  replies = [],
   own = [],
 }: NeighbourTexts): readonly NeighbourFacts[] {
   const entries = JSON.parse(table) as readonly IpNeighbourEntry[];
   const gateways = (JSON.parse(routes || "[]") as readonly { readonly gateway?: string }[]).map(
     ({ gateway }) => gateway,
   );
-  const routers = new Set([...gateways, ...answers.flatMap((one) => replyingHosts(one.routers))]);
+  const routers = new Set([...gateways, ...replies.flatMap((one) => replyingHosts(one.routers))]);
   const hardware = new Set(
     entries
       .filter(({ dst, router }) => router !== undefined || routers.has(dst))
@@ -71,14 +71,14 @@ export function readNeighbours({
       interface: dev,
       address: dst,
       isRouter: router !== undefined || routers.has(dst) || hardware.has(lladdr),
-      answers: !state.includes("FAILED"),
+      isReachable: !state.includes("FAILED"),
     }));
   const isKnown = (one: NeighbourFacts) =>
     known.some((other) => other.interface === one.interface && other.address === one.address);
-  const replied = answers.flatMap(({ interface: on, ...pings }) =>
+  const replied = replies.flatMap(({ interface: on, ...pings }) =>
     [...new Set([pings.nodes, pings.routers].flatMap(replyingHosts))]
       .filter((address) => !own.includes(address))
-      .map((address) => ({ interface: on, address, isRouter: routers.has(address), answers: true })),
+      .map((address) => ({ interface: on, address, isRouter: routers.has(address), isReachable: true })),
   );
   return [...known, ...replied.filter((one) => !isKnown(one))];
 }
@@ -91,21 +91,21 @@ type Read = (...argv: readonly string[]) => Promise<string>;
  * stale entries. If bootstrap has discovered no node, all hosts are therefore probed first.
  */
 export async function gatherNeighbours(
-  machine: Machine,
+  host: Host,
   status: NodeStatus | undefined,
 ): Promise<readonly NeighbourFacts[] | undefined> {
-  const read: Read = async (...argv) => (await machine.capture(argv)).stdout;
+  const read: Read = async (...argv) => (await host.capture(argv)).stdout;
   try {
     const table = await read(...TABLE);
     if (table === "") return undefined;
     if (!status || !isAlone(status)) return readNeighbours({ table });
     const { interfaces } = status.discovery;
     const cached = readNeighbours({ table }).filter(
-      (one) => one.answers && interfaces.includes(one.interface),
+      (one) => one.isReachable && interfaces.includes(one.interface),
     );
-    const [answers] = await Promise.all([pingAll(read, interfaces), probeCached(read, cached)]);
+    const [replies] = await Promise.all([pingAll(read, interfaces), probeCached(read, cached)]);
     const routes = await read("ip", "-json", "route", "show", "default");
-    return readNeighbours({ table: await read(...TABLE), routes, answers, own: status.underlayAddresses });
+    return readNeighbours({ table: await read(...TABLE), routes, replies, own: status.underlayAddresses });
   } catch {
     return undefined;
   }
@@ -116,7 +116,7 @@ function isAlone({ clusterId, discovery }: NodeStatus): boolean {
   return clusterId === undefined && (discovery.silentForMs ?? Infinity) > 60_000;
 }
 
-function pingAll(read: Read, interfaces: readonly string[]): Promise<NonNullable<NeighbourTexts["answers"]>> {
+function pingAll(read: Read, interfaces: readonly string[]): Promise<NonNullable<NeighbourTexts["replies"]>> {
   const ping = (group: string, on: string) =>
     read("ping", "-n", "-c", "2", "-i", "0.3", "-W", "1", `${group}%${on}`);
   return Promise.all(

@@ -1,6 +1,6 @@
 import type { MeshStatus } from "@cluster-os/api";
 import { probePath, type Ping } from "@cluster-os/mesh";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import type { PathFacts } from "./facts.ts";
 
 const MTU_FILE = "/sys/class/net/cos0/mtu";
@@ -12,16 +12,16 @@ const MAX_PEERS = 16;
  * undefined without a mesh or without ping.
  */
 export async function gatherPaths(
-  machine: Machine,
+  host: Host,
   peers: MeshStatus["peers"],
 ): Promise<readonly PathFacts[] | undefined> {
   try {
-    const mtu = await machine.capture(["cat", MTU_FILE]);
-    const ping = await machine.capture(["ping", "-V"]);
+    const mtu = await host.capture(["cat", MTU_FILE]);
+    const ping = await host.capture(["ping", "-V"]);
     if (mtu.exitCode !== 0 || ping.exitCode !== 0) return undefined;
     const live = peers.filter(({ isAlive }) => isAlive).slice(0, MAX_PEERS);
     const bytes = Number(mtu.stdout);
-    const pingFrom: Ping = async (args) => (await machine.capture(["ping", ...args])).exitCode === 0;
+    const pingFrom: Ping = async (args) => (await host.capture(["ping", ...args])).exitCode === 0;
     return await Promise.all(
       live.map(async ({ name, address }) => ({
         peer: name,

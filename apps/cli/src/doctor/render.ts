@@ -3,10 +3,10 @@ import { quantity } from "@cluster-os/std";
 
 /** Renders doctor's report as text, node by node, with errors first. */
 export function renderReport(reports: DoctorReport): string {
-  return reports.map(renderMachine).join("\n");
+  return reports.map(renderHost).join("\n");
 }
 
-function renderMachine({ machine, node, findings, advice = [], unread }: DoctorReport[number]): string {
+function renderHost({ machine, node, findings, advice = [], unread }: DoctorReport[number]): string {
   const called = node === undefined ? machine : `${machine} (${node})`;
   const count = quantity(findings.length, "finding");
   const lines = [

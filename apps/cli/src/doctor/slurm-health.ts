@@ -1,11 +1,11 @@
 import { SLURM_HEALTH_PATH, SlurmHealthReport } from "@cluster-os/api";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import { readFrom } from "./read.ts";
 
 /** The result of node-agent's last health check; undefined on a node without SLURM. */
-export async function readSlurmHealth(machine: Machine): Promise<SlurmHealthReport | undefined> {
+export async function readSlurmHealth(host: Host): Promise<SlurmHealthReport | undefined> {
   try {
-    return SlurmHealthReport.parse(JSON.parse((await readFrom(machine, ["cat", SLURM_HEALTH_PATH])) ?? ""));
+    return SlurmHealthReport.parse(JSON.parse((await readFrom(host, ["cat", SLURM_HEALTH_PATH])) ?? ""));
   } catch {
     return undefined;
   }

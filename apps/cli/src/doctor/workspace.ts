@@ -14,7 +14,7 @@ import {
 import { readObject } from "../api-objects.ts";
 import { readEnvironments } from "../environments/read.ts";
 import { readJupyterHub } from "../jupyter/read.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import { hasStorage, readFilesystem, readReport } from "../storage/read.ts";
 import { gpusOf } from "./checks/gpus.ts";
 import type { HostFacts } from "./facts.ts";
@@ -32,37 +32,34 @@ type WorkspaceFacts = Pick<
   | "frontDoorProblems"
 >;
 
-export async function gatherWorkspace(
-  machine: Machine,
-  status: NodeStatus | undefined,
-): Promise<WorkspaceFacts> {
+export async function gatherWorkspace(host: Host, status: NodeStatus | undefined): Promise<WorkspaceFacts> {
   const isReady = status?.kubernetes.state === "ready";
   const [environments, storage, ofCluster] = await Promise.all([
-    readEnvironments(machine),
-    gatherStorage(machine, isReady ? status.role : undefined),
-    isReady && status.role === "server" ? gatherAsAdministrator(machine) : {},
+    readEnvironments(host),
+    gatherStorage(host, isReady ? status.role : undefined),
+    isReady && status.role === "server" ? gatherAsAdministrator(host) : {},
   ]);
   return { storage, environments, ...ofCluster };
 }
 
-async function gatherStorage(machine: Machine, role: string | undefined): Promise<HostFacts["storage"]> {
-  if (!(await hasStorage(machine))) return undefined;
+async function gatherStorage(host: Host, role: string | undefined): Promise<HostFacts["storage"]> {
+  if (!(await hasStorage(host))) return undefined;
   const [report, filesystem] = await Promise.all([
-    readReport(machine),
-    role === undefined ? undefined : readFilesystem(machine, role).catch(() => undefined),
+    readReport(host),
+    role === undefined ? undefined : readFilesystem(host, role).catch(() => undefined),
   ]);
   return { report, filesystem };
 }
 
 /** A failure of the API has a finding of its own. */
-async function gatherAsAdministrator(machine: Machine): Promise<WorkspaceFacts> {
+async function gatherAsAdministrator(host: Host): Promise<WorkspaceFacts> {
   const [nodes, slurm, configuration] = await Promise.all([
-    readObject<{ readonly items: readonly ClusterNodeObject[] }>(machine, { resource: ClusterNode }),
-    readObject<SlurmClusterObject & { readonly spec?: Partial<SlurmClusterSpec> }>(machine, {
+    readObject<{ readonly items: readonly ClusterNodeObject[] }>(host, { resource: ClusterNode }),
+    readObject<SlurmClusterObject & { readonly spec?: Partial<SlurmClusterSpec> }>(host, {
       resource: SlurmCluster,
       name: SLURM_CLUSTER_NAME,
     }),
-    readObject<ClusterConfigurationObject>(machine, {
+    readObject<ClusterConfigurationObject>(host, {
       resource: ClusterConfiguration,
       name: CLUSTER_CONFIGURATION_NAME,
     }).catch(() => undefined),
@@ -78,7 +75,7 @@ async function gatherAsAdministrator(machine: Machine): Promise<WorkspaceFacts> 
   const frontDoorProblems = doors.flatMap(({ metadata: { name }, status }) =>
     status?.jupyter?.message === undefined ? [] : [{ node: name, message: status.jupyter.message }],
   );
-  const jupyterHub = doors.length > 0 ? await readJupyterHub(machine) : undefined;
+  const jupyterHub = doors.length > 0 ? await readJupyterHub(host) : undefined;
   return {
     accountProblems,
     configuration,

@@ -7,18 +7,18 @@ import { connect } from "node:tls";
 import { KubeClient, parseKubeconfig, queryOf, type Connection, type HttpCall } from "@cluster-os/kube";
 import { describeError } from "@cluster-os/std";
 import { KubeconfigError } from "../api-errors.ts";
-import type { KubeAccess, Machine } from "../machines.ts";
+import type { KubeAccess, Host } from "../hosts.ts";
 
-/** Opens a TCP connection from a machine. Failures are the stream's errors. */
+/** Opens a TCP connection from a host. Failures are the stream's errors. */
 export type Dial = (host: string, port: number) => Duplex;
 
 /** Each request has a connection of its own, so the client leaves nothing open and cannot watch. */
 export async function openKubeClient(
-  machine: Pick<Machine, "capture">,
+  origin: Pick<Host, "capture">,
   dial: Dial,
   { kubeconfig, timeoutMs }: KubeAccess,
 ): Promise<KubeClient> {
-  const connection = await readConnection(machine, kubeconfig).catch((error: unknown) => {
+  const connection = await readConnection(origin, kubeconfig).catch((error: unknown) => {
     throw new KubeconfigError(describeError(error));
   });
   const open = (call: HttpCall, signal: AbortSignal) => send(connection, dial, call, signal);
@@ -28,9 +28,9 @@ export async function openKubeClient(
   });
 }
 
-async function readConnection(machine: Pick<Machine, "capture">, kubeconfig: string): Promise<Connection> {
+async function readConnection(origin: Pick<Host, "capture">, kubeconfig: string): Promise<Connection> {
   const read = async (path: string): Promise<string> => {
-    const { exitCode, stdout, stderr } = await machine.capture(["cat", path], { env: { LC_ALL: "C" } });
+    const { exitCode, stdout, stderr } = await origin.capture(["cat", path], { env: { LC_ALL: "C" } });
     if (exitCode === 0) return stdout;
     throw new Error(
       stderr.trim().replace(/^cat: /, "") || `reading ${path} ended with exit code ${exitCode}`,

@@ -3,7 +3,7 @@ import manifest from "../../package.json" with { type: "json" };
 import type { Context, Output } from "../command.ts";
 import { confirm } from "./confirm.ts";
 import { readFileStart } from "./files.ts";
-import { thisMachine } from "./this-machine.ts";
+import { localHost } from "./local-host.ts";
 
 /** The dependencies that are the same on a node and in a checkout. `directory` is that of the entry point. */
 export async function processContext(directory: string): Promise<Omit<Context, "program" | "lab">> {
@@ -11,7 +11,7 @@ export async function processContext(directory: string): Promise<Omit<Context, "
     stdout: outputTo(process.stdout),
     stderr: outputTo(process.stderr),
     version: (await readPackageVersion(directory)) ?? manifest.version,
-    thisMachine,
+    localHost,
     readFile: readFileStart,
     confirm,
     clock: systemClock,

@@ -8,7 +8,7 @@ import {
 import { readObject } from "../api-objects.ts";
 import { readFrom } from "../doctor/read.ts";
 import { parseJson } from "../json.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import { viewOf, type EnvironmentView } from "./view.ts";
 
 export interface EnvironmentFacts {
@@ -19,17 +19,17 @@ export interface EnvironmentFacts {
 }
 
 /** Whether the package cluster-os-environments is installed. */
-export async function hasEnvironments(machine: Machine): Promise<boolean> {
-  return (await readFrom(machine, ["ls", ENVIRONMENT_AGENT_PATH]))?.trim() === ENVIRONMENT_AGENT_PATH;
+export async function hasEnvironments(host: Host): Promise<boolean> {
+  return (await readFrom(host, ["ls", ENVIRONMENT_AGENT_PATH]))?.trim() === ENVIRONMENT_AGENT_PATH;
 }
 
 /** Undefined without the package. */
-export async function readEnvironments(machine: Machine): Promise<EnvironmentFacts | undefined> {
-  if (!(await hasEnvironments(machine))) return undefined;
+export async function readEnvironments(host: Host): Promise<EnvironmentFacts | undefined> {
+  if (!(await hasEnvironments(host))) return undefined;
   const query = { resource: SoftwareEnvironment };
   const [report, list] = await Promise.all([
-    readFrom(machine, ["cat", ENVIRONMENTS_REPORT_PATH]),
-    readObject<{ readonly items: SoftwareEnvironmentObject[] }>(machine, query).catch(() => undefined),
+    readFrom(host, ["cat", ENVIRONMENTS_REPORT_PATH]),
+    readObject<{ readonly items: SoftwareEnvironmentObject[] }>(host, query).catch(() => undefined),
   ]);
   return { report: parseJson(EnvironmentsNodeStatus, report), all: list?.items.map(viewOf) };
 }

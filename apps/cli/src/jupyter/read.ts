@@ -8,16 +8,16 @@ import {
 } from "@cluster-os/api";
 import { readObject } from "../api-objects.ts";
 import { readFrom } from "../doctor/read.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 
 /** Whether the package cluster-os-jupyter is installed. */
-export async function hasJupyter(machine: Machine): Promise<boolean> {
-  return (await readFrom(machine, ["ls", "-d", JUPYTER_PACKAGE_PATH]))?.trim() === JUPYTER_PACKAGE_PATH;
+export async function hasJupyter(host: Host): Promise<boolean> {
+  return (await readFrom(host, ["ls", "-d", JUPYTER_PACKAGE_PATH]))?.trim() === JUPYTER_PACKAGE_PATH;
 }
 
 /** Reads what the node's console shows. Returns undefined without a JupyterHub, and for any user but root. */
-export async function readConsole(machine: Machine): Promise<JupyterConsole | undefined> {
-  const text = await readFrom(machine, ["cat", JUPYTER_CONSOLE_PATH]);
+export async function readConsole(host: Host): Promise<JupyterConsole | undefined> {
+  const text = await readFrom(host, ["cat", JUPYTER_CONSOLE_PATH]);
   try {
     return JupyterConsole.parse(JSON.parse(text ?? ""));
   } catch {
@@ -26,7 +26,7 @@ export async function readConsole(machine: Machine): Promise<JupyterConsole | un
 }
 
 /** Also returns undefined if the API cannot be read, as on a worker. */
-export function readJupyterHub(machine: Machine): Promise<JupyterHubObject | undefined> {
+export function readJupyterHub(host: Host): Promise<JupyterHubObject | undefined> {
   const query = { resource: JupyterHub, name: JUPYTERHUB_NAME };
-  return readObject<JupyterHubObject>(machine, query).catch(() => undefined);
+  return readObject<JupyterHubObject>(host, query).catch(() => undefined);
 }

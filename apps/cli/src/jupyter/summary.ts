@@ -8,7 +8,7 @@ import {
 } from "@cluster-os/api";
 import { waitFor } from "@cluster-os/std/drivers";
 import type { Context } from "../command.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import { readOverview } from "../overview.ts";
 import { hasJupyter, readConsole, readJupyterHub } from "./read.ts";
 
@@ -17,10 +17,10 @@ export const OPEN_PORT = 8443;
 const FIRST_START_MS = 300_000;
 
 /** Empty if the package is not installed. */
-export async function describeJupyter(machine: Machine | undefined, nowMs: number): Promise<string> {
-  if (machine === undefined || !(await hasJupyter(machine))) return "";
-  const [shown, hub] = await Promise.all([readConsole(machine), readJupyterHub(machine)]);
-  return summarize(shown, hub, hub ? stateOf(hub) : (await readOverview(machine, nowMs))?.hub);
+export async function describeJupyter(host: Host | undefined, nowMs: number): Promise<string> {
+  if (host === undefined || !(await hasJupyter(host))) return "";
+  const [shown, hub] = await Promise.all([readConsole(host), readJupyterHub(host)]);
+  return summarize(shown, hub, hub ? stateOf(hub) : (await readOverview(host, nowMs))?.hub);
 }
 
 function stateOf({ status }: JupyterHubObject): string {
@@ -46,8 +46,8 @@ function summarize(
 }
 
 /** For `up` and `open`. Output that is not a terminal is often a log, so it does not get the setup code. */
-export async function describeLogin(machine: Machine, { stdout, program }: Context): Promise<string> {
-  const { caFingerprint, setupCode } = (await readConsole(machine)) ?? {};
+export async function describeLogin(host: Host, { stdout, program }: Context): Promise<string> {
+  const { caFingerprint, setupCode } = (await readConsole(host)) ?? {};
   const login =
     setupCode !== undefined && stdout.isTerminal
       ? `Create the first administrator with the setup code ${setupCode}.\n`
@@ -58,7 +58,7 @@ export async function describeLogin(machine: Machine, { stdout, program }: Conte
 }
 
 /** The last step of `up`. It waits for the hub only on a terminal, and a slow hub is not a failure. */
-export async function showFirstLogin(server: Machine, context: Context): Promise<void> {
+export async function showFirstLogin(server: Host, context: Context): Promise<void> {
   if (!(await hasJupyter(server))) return;
   const { stdout, program, pollMs } = context;
   if (stdout.isTerminal) {

@@ -1,6 +1,6 @@
 import type { LanSettings } from "@cluster-os/lab";
 import type { Command, Context } from "../command.ts";
-import type { LabMachine, LabView } from "../machines.ts";
+import type { LabMachine, LabView } from "../hosts.ts";
 
 export interface LabContext extends Context {
   readonly lab: LabControl;

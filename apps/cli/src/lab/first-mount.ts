@@ -1,7 +1,7 @@
 import type { Timeouts } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "../command.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import { hasStorage, readFilesystem, readReport } from "../storage/read.ts";
 import { waitForServer } from "../kubectl.ts";
 
@@ -9,7 +9,7 @@ const TIMEOUT_MS = 300_000;
 
 /** For `up`: waits until every machine that has the storage package uses the shared /home. */
 export async function waitForSharedHome(
-  machines: readonly Machine[],
+  machines: readonly Host[],
   timeouts: Timeouts,
   context: Context,
 ): Promise<void> {

@@ -3,13 +3,13 @@ import { tryApi } from "../api-call.ts";
 import { CONFIGURATION, CONFIGURATIONS } from "../cluster-configuration.ts";
 import { CommandError } from "../command.ts";
 import type { LabContext } from "./control.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 
 const CHANNEL = "conda-forge";
 const TIMEOUT_MS = 120_000;
 
 /** For `up`: makes the router's copy of conda-forge the cluster's mirror, unless the cluster has mirrors. */
-export async function useLabMirror(server: Machine, context: LabContext): Promise<void> {
+export async function useLabMirror(server: Host, context: LabContext): Promise<void> {
   const url = await context.lab.mirrorOf?.(CHANNEL);
   if (url === undefined) return;
   const configure = (): Promise<boolean> =>

@@ -3,7 +3,7 @@ import { mayLeave, mayStop, mayStopDrained, type StorageDecision } from "@cluste
 import { delay } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "../command.ts";
 import { findServer } from "../kubectl.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 import { findSite, observe } from "../site.ts";
 import { waitForApi } from "../wait-for-api.ts";
 import { hasStorage, readFilesystem, readReport } from "./read.ts";
@@ -49,7 +49,7 @@ export class StopGuard {
 
   async #decide(check: typeof mayStop): Promise<StorageDecision> {
     const context = this.#context;
-    const server = await findServer((await findSite(context)).machines, context);
+    const server = await findServer((await findSite(context)).hosts, context);
     return check(await readFilesystem(server, "server"), this.#node, context.clock.wallTime());
   }
 
@@ -64,17 +64,17 @@ export class StopGuard {
 }
 
 /** Throws unless the node can leave without a loss of shared files. */
-export async function requireOtherReplicas(machine: Machine, context: Context): Promise<void> {
-  if (!(await hasStorage(machine))) return;
-  const report = await readReport(machine);
+export async function requireOtherReplicas(host: Host, context: Context): Promise<void> {
+  if (!(await hasStorage(host))) return;
+  const report = await readReport(host);
   if (report !== undefined && report.osd === undefined && report.monitor === undefined && !report.fsid)
     return;
   const { program, clock, stderr } = context;
-  const status = (await observe([machine]))[0]?.status;
+  const status = (await observe([host]))[0]?.status;
   // Without a running cluster to leave, bootstrap gives the better explanation.
   if (status?.clusterId === undefined) return;
   const check = async (): Promise<StorageDecision> => {
-    const filesystem = await waitForApi(context, () => readFilesystem(machine, status.role)).catch(
+    const filesystem = await waitForApi(context, () => readFilesystem(host, status.role)).catch(
       (cause: unknown) => {
         if (!(cause instanceof CommandError)) throw cause;
         throw new CommandError(`${status.name} may hold the last copy of shared files; ${cause.message}`, {

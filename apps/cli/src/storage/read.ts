@@ -9,16 +9,16 @@ import {
 import { readObject } from "../api-objects.ts";
 import { readFrom } from "../doctor/read.ts";
 import { ADMIN_KUBECONFIG, KUBELET_KUBECONFIG } from "../kubectl.ts";
-import type { Machine } from "../machines.ts";
+import type { Host } from "../hosts.ts";
 
 /** Whether the package cluster-os-storage is installed. */
-export async function hasStorage(machine: Machine): Promise<boolean> {
-  return (await readFrom(machine, ["ls", STORAGE_AGENT_PATH]))?.trim() === STORAGE_AGENT_PATH;
+export async function hasStorage(host: Host): Promise<boolean> {
+  return (await readFrom(host, ["ls", STORAGE_AGENT_PATH]))?.trim() === STORAGE_AGENT_PATH;
 }
 
 /** The last report of the node's storage-agent. It needs neither the Kubernetes API nor a working mount. */
-export async function readReport(machine: Machine): Promise<StorageNodeStatus | undefined> {
-  const text = await readFrom(machine, ["cat", STORAGE_REPORT_PATH]);
+export async function readReport(host: Host): Promise<StorageNodeStatus | undefined> {
+  const text = await readFrom(host, ["cat", STORAGE_REPORT_PATH]);
   try {
     return StorageNodeStatus.parse(JSON.parse(text ?? ""));
   } catch {
@@ -28,10 +28,10 @@ export async function readReport(machine: Machine): Promise<StorageNodeStatus | 
 
 /** Returns undefined if the cluster has no shared storage. Throws if the API cannot be read. */
 export function readFilesystem(
-  machine: Machine,
+  host: Host,
   role: string | undefined,
 ): Promise<SharedFilesystemObject | undefined> {
-  return readObject(machine, {
+  return readObject(host, {
     resource: SharedFilesystem,
     name: SHARED_FILESYSTEM_NAME,
     kubeconfig: role === "server" ? ADMIN_KUBECONFIG : KUBELET_KUBECONFIG,

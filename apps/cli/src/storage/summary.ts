@@ -6,7 +6,7 @@ import {
   type StorageNodeStatus,
 } from "@cluster-os/api";
 import { quantity } from "@cluster-os/std";
-import type { Machine, Observation } from "../machines.ts";
+import type { Host, Observation } from "../hosts.ts";
 import { pickBestInformed } from "../best-informed.ts";
 import { readOverview } from "../overview.ts";
 import { currentFilesystem, lacksQuorum, NO_QUORUM, type LocalEvidence } from "./current.ts";
@@ -14,11 +14,11 @@ import { hasStorage, readFilesystem, readReport } from "./read.ts";
 
 /** Empty if the package is not installed. */
 export async function describeStorage(
-  machines: readonly Machine[],
+  hosts: readonly Host[],
   observations: readonly Observation[],
   evidence: Omit<LocalEvidence, "status">,
 ): Promise<string> {
-  const source = pickBestInformed(machines, observations);
+  const source = pickBestInformed(hosts, observations);
   if (source === undefined || !(await hasStorage(source))) return "";
   const status = observations.find(({ machine }) => machine === source.name)?.status;
   const [summary, ...mounts] = await Promise.all([
@@ -26,16 +26,16 @@ export async function describeStorage(
       (filesystem) => summarize(currentFilesystem(filesystem, { ...evidence, status })),
       async () => [`Storage: ${await withoutApi(source, evidence.nowMs)}`],
     ),
-    ...machines.map(async (machine) => mountProblem(machine.name, await readReport(machine))),
+    ...hosts.map(async (host) => mountProblem(host.name, await readReport(host))),
   ]);
   return `${[...summary, ...mounts.flat()].join("\n")}\n`;
 }
 
-async function withoutApi(machine: Machine, nowMs: number): Promise<string> {
-  const report = await readReport(machine);
-  const { storage = "" } = (await readOverview(machine, nowMs)) ?? {};
+async function withoutApi(host: Host, nowMs: number): Promise<string> {
+  const report = await readReport(host);
+  const { storage = "" } = (await readOverview(host, nowMs)) ?? {};
   const isUnknown = storage.startsWith("unknown since");
-  // A metadata server that survives the quorum keeps answering the mount's probe.
+  // A metadata server that survives the quorum keeps responding to the mount's probe.
   if (lacksQuorum(report) || (isUnknown && report?.monitor === "OutOfQuorum"))
     return `not available (${NO_QUORUM})`;
   if (isUnknown) return storage;

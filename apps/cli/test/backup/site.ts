@@ -88,7 +88,7 @@ export async function setUpSftp(site: Site): Promise<SetupResult> {
   await sh(`useradd -p '*' nas; mkdir /nas; mount -t tmpfs -o size=8m tmpfs /nas; ssh-keygen -q -t ed25519 -N '' -f /host-key
     /usr/sbin/sshd -f /dev/null -h /host-key -o ListenAddress=127.0.0.1:2222 -o AuthorizedKeysFile=/authorized -o 'Subsystem=sftp internal-sftp'
     until ss -ltn | grep -q :2222; do sleep 0.05; done`);
-  const refusal = await failureOf(site.setUp({ target: SFTP_TARGET }));
-  await sh(`echo '${/^ssh-ed25519 .*/m.exec(refusal)?.[0] ?? expect.fail(refusal)}' >/authorized`);
+  const rejection = await failureOf(site.setUp({ target: SFTP_TARGET }));
+  await sh(`echo '${/^ssh-ed25519 .*/m.exec(rejection)?.[0] ?? expect.fail(rejection)}' >/authorized`);
   return site.setUp({ target: SFTP_TARGET });
 }

@@ -30,7 +30,7 @@ interface Served {
   readonly verbs: readonly string[];
 }
 
-/** Writes all that users made, apart from shared files, to `directory`. It holds Secrets afterwards. Warnings name what is missing. */
+/** Writes all that users created, apart from shared files, to `directory`. It holds Secrets afterwards. Warnings name what is missing. */
 export async function exportState(
   client: KubeClient,
   directory: string,

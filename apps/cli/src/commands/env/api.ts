@@ -10,7 +10,7 @@ import { creating, deleting, listClusterNodes, unlessConflict } from "../../api-
 import { CommandError, type Context } from "../../command.ts";
 import { hasEnvironments } from "../../environments/read.ts";
 import { waitForServer } from "../../kubectl.ts";
-import type { Machine } from "../../machines.ts";
+import type { Host } from "../../hosts.ts";
 import { findSite } from "../../site.ts";
 
 const ENVIRONMENTS = resourceOfDefinition<SoftwareEnvironmentObject>(SoftwareEnvironment);
@@ -19,16 +19,16 @@ export type Spec = SoftwareEnvironmentObject["spec"];
 
 /** The SoftwareEnvironments in the Kubernetes API. */
 export class EnvironmentApi {
-  readonly server: Machine;
+  readonly server: Host;
   readonly #context: Context;
 
-  constructor(server: Machine, context: Context) {
+  constructor(server: Host, context: Context) {
     this.server = server;
     this.#context = context;
   }
 
   static async open(context: Context): Promise<EnvironmentApi> {
-    return new EnvironmentApi(await waitForServer((await findSite(context)).machines, context), context);
+    return new EnvironmentApi(await waitForServer((await findSite(context)).hosts, context), context);
   }
 
   async list(): Promise<readonly SoftwareEnvironmentObject[]> {

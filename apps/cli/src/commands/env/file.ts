@@ -31,7 +31,7 @@ export async function loadEnvironmentFile(
   const packages: LocalPackage[] = [];
   const tried: MissingFile[] = [];
   let reading = readEnvironmentFile(file);
-  // Standard input has no folder.
+  // Standard input has no directory.
   while (path !== "-") {
     const next = reading.missing.find((one) => !tried.some((other) => isDeepStrictEqual(one, other)));
     if (next === undefined) break;
@@ -50,7 +50,7 @@ export async function loadEnvironmentFile(
   for (const one of includes) context.stderr.write(`Including ${resolve(directory, one.path)}\n`);
   for (const one of packages) context.stderr.write(describePackage(one));
   const uploads = packages.map((one) => ({ path: one.path, sha256: one.sha256, fileName: one.fileName }));
-  // The API of an earlier release refuses these fields, even if they are empty.
+  // The API of an earlier release rejects these fields, even if they are empty.
   const spec = { file, includes: unlessEmpty(includes), uploads: unlessEmpty(uploads), image: undefined };
   return { spec, packages, request: reading.request, notes: reading.notes };
 }
@@ -59,7 +59,7 @@ export function hasSameFiles(a: Spec, b: Spec): boolean {
   return isDeepStrictEqual([a.file, a.includes, a.uploads], [b.file, b.includes, b.uploads]);
 }
 
-/** Adding or removing `nodefaults` starts no build by itself. */
+/** Adding or removing `nodefaults` starts no build on its own. */
 export function changesOnlyChannels(before: Spec, after: Spec): boolean {
   const a = readEnvironmentFile(before.file ?? "", before);
   const b = readEnvironmentFile(after.file ?? "", after);

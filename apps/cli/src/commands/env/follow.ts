@@ -44,7 +44,7 @@ async function poll(name: string, context: Context): Promise<EnvironmentView | u
   const end = context.clock.now() + API_TIMEOUT_MS;
   for (;;) {
     try {
-      const server = await findServer((await findSite(context)).machines, context);
+      const server = await findServer((await findSite(context)).hosts, context);
       const query = { resource: SoftwareEnvironment, timeoutSeconds: 30 };
       const list = await readObject<{ readonly items: readonly SoftwareEnvironmentObject[] }>(server, query);
       if (list === undefined) throw new CommandError(`the API does not serve ${SoftwareEnvironment.plural}`);

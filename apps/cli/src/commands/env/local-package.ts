@@ -43,7 +43,7 @@ export async function findLocalPackage(
   directory: string,
   others: readonly LocalPackage[],
 ): Promise<LocalPackage | undefined> {
-  // conda starts from the file's folder. pip starts from the current one, as for requirements/dev.txt.
+  // conda starts from the file's directory. pip starts from the current one, as for requirements/dev.txt.
   const bases = directory.startsWith(`${process.cwd()}/`) ? [directory, process.cwd()] : [directory];
   try {
     for (const candidate of bases.map((base) => resolve(base, path)).filter((one) => existsSync(one))) {

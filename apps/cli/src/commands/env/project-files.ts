@@ -1,4 +1,4 @@
-/** Chooses the files of a Python project that are sent. It runs no git, which would obey the folder's configuration as root. */
+/** Chooses the files of a Python project that are sent. It runs no git, which would obey the directory's configuration as root. */
 import { existsSync } from "node:fs";
 import { lstat, readdir, readFile, realpath } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
@@ -75,7 +75,7 @@ async function rulesIn(directory: string): Promise<Rules[]> {
   return rules;
 }
 
-/** The rules of the repository around a folder, except those that exclude the folder itself. */
+/** The rules of the repository around a directory, except those that exclude the directory itself. */
 async function rulesAbove(root: string): Promise<Rules[]> {
   const rules: Rules[] = [];
   for (let directory = root; !existsSync(join(directory, ".git")); directory = dirname(directory)) {

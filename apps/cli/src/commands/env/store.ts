@@ -10,7 +10,7 @@ import {
 import { CommandError } from "../../command.ts";
 import { parseJson } from "../../json.ts";
 import { outputOf } from "../../program-output.ts";
-import type { Machine } from "../../machines.ts";
+import type { Host } from "../../hosts.ts";
 import type { Bundle } from "./bundle.ts";
 import type { LocalPackage } from "./local-package.ts";
 
@@ -20,10 +20,10 @@ const STAGING = ".import-";
 
 /** The images, locks and local packages in the shared file system, through commands on a node. */
 export class ImageStore {
-  readonly #node: Machine;
+  readonly #node: Host;
   readonly #program: string;
 
-  constructor(node: Machine, program: string) {
+  constructor(node: Host, program: string) {
     this.#node = node;
     this.#program = program;
   }

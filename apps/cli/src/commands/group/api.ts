@@ -17,7 +17,7 @@ import { callApi, type ApiCall } from "../../api-call.ts";
 import { creating, deleting, unlessConflict } from "../../api-objects.ts";
 import { CommandError, type Context } from "../../command.ts";
 import { waitForServer } from "../../kubectl.ts";
-import type { Machine } from "../../machines.ts";
+import type { Host } from "../../hosts.ts";
 import { findSite } from "../../site.ts";
 import { UserApi } from "../user/api.ts";
 
@@ -27,17 +27,17 @@ const USERS = resourceOfDefinition<ClusterUserObject>(ClusterUser);
 /** The groups in the Kubernetes API. */
 export class GroupApi {
   readonly users: UserApi;
-  readonly #server: Machine;
+  readonly #server: Host;
   readonly #context: Context;
 
-  constructor(server: Machine, context: Context) {
+  constructor(server: Host, context: Context) {
     this.users = new UserApi(server, context);
     this.#server = server;
     this.#context = context;
   }
 
   static async open(context: Context): Promise<GroupApi> {
-    return new GroupApi(await waitForServer((await findSite(context)).machines, context), context);
+    return new GroupApi(await waitForServer((await findSite(context)).hosts, context), context);
   }
 
   async list(): Promise<readonly ClusterGroupObject[]> {

@@ -2,12 +2,12 @@ import { Readable } from "node:stream";
 import { digestHex, IMAGE_STAGING_DIRECTORY, imageSpaceProblem } from "@cluster-os/api";
 import { CommandError } from "../../command.ts";
 import { outputOf } from "../../program-output.ts";
-import type { Machine } from "../../machines.ts";
+import type { Host } from "../../hosts.ts";
 import { visitEntries } from "./archive.ts";
 import type { ArchivedImage } from "./contents.ts";
 
 export interface UploadTarget {
-  readonly machine: Pick<Machine, "capture">;
+  readonly host: Pick<Host, "capture">;
   readonly program: string;
   readonly staging?: string;
 }
@@ -16,12 +16,12 @@ export interface UploadTarget {
 export async function uploadBlobs(
   file: string,
   images: readonly ArchivedImage[],
-  { machine, program, staging = IMAGE_STAGING_DIRECTORY }: UploadTarget,
+  { host, program, staging = IMAGE_STAGING_DIRECTORY }: UploadTarget,
 ): Promise<void> {
   const run = async (argv: readonly string[], input?: string | Readable) =>
     outputOf(
       `copy ${file} to the server`,
-      await machine.capture(argv, input === undefined ? {} : { input }),
+      await host.capture(argv, input === undefined ? {} : { input }),
       program,
     ).trim();
   const distinct = [...new Map(images.map((image) => [image.digest, image])).values()];
@@ -58,6 +58,6 @@ export async function uploadBlobs(
     await run(["find", draft, "-type", "f", "-exec", "mv", `--target-directory=${staging}`, "{}", "+"]);
     await run(["sync", staging]);
   } finally {
-    await machine.capture(["rm", "-rf", draft]);
+    await host.capture(["rm", "-rf", draft]);
   }
 }

@@ -32,20 +32,20 @@ export interface Token {
   readonly expirationTimestamp: string;
 }
 
-function findUser({ machine, context }: Server, name: string): Promise<ClusterUserObject> {
-  return requireUser(new UserApi(machine, context), name, context);
+function findUser({ host, context }: Server, name: string): Promise<ClusterUserObject> {
+  return requireUser(new UserApi(host, context), name, context);
 }
 
 /** Waits for the account of a user who was just added. */
 export function requireEnabledUser(server: Server, name: string): Promise<ClusterUserObject> {
-  const refusal = (reason: string, command: string): CommandError =>
+  const rejection = (reason: string, command: string): CommandError =>
     new CommandError(`cannot issue a kubeconfig: ${name} ${reason}`, {
       hint: `${server.context.program} user ${command}`,
     });
-  const noAccount = refusal("has no account", "list");
+  const noAccount = rejection("has no account", "list");
   return server.until(async () => {
     const user = await findUser(server, name);
-    if (user.spec?.disabled === true) throw refusal("is disabled", `enable ${name}`);
+    if (user.spec?.disabled === true) throw rejection("is disabled", `enable ${name}`);
     if (user.status && !isEnabledUser(user)) throw noAccount;
     return user.status && user;
   }, noAccount);
@@ -59,7 +59,7 @@ export async function issueToken(
   seconds: number,
 ): Promise<Token> {
   const name = userServiceAccountName(userNameOf(user));
-  if (namespace !== undefined) await refuseForeignNamespace(server, namespace, name);
+  if (namespace !== undefined) await rejectForeignNamespace(server, namespace, name);
   await installPodDefaults(server);
   const metadata = { name: USER_IDENTITIES_NAMESPACE, labels: MANAGED_BY };
   await createIfMissing(server, { apiVersion: "v1", kind: "Namespace", metadata });
@@ -115,7 +115,7 @@ export async function revokeTokens(server: Server, name: string): Promise<void> 
   await server.call(`revoke the kubeconfigs of ${name}`, deleting(RESOURCES.serviceAccount, account));
 }
 
-async function refuseForeignNamespace(server: Server, name: string, account: string): Promise<void> {
+async function rejectForeignNamespace(server: Server, name: string, account: string): Promise<void> {
   const found = await server.call("read the namespace", (client) =>
     client.find(RESOURCES.namespace, { name }),
   );

@@ -41,8 +41,7 @@ export async function openApi(server: Server, choice: string | undefined): Promi
     "--raw=/version",
   ];
   await server.until(
-    async () =>
-      (await server.machine.capture(kubectlCommand(probe), { env: { NO_PROXY: "*" } })).exitCode === 0,
+    async () => (await server.host.capture(kubectlCommand(probe), { env: { NO_PROXY: "*" } })).exitCode === 0,
     new CommandError(`cannot issue a kubeconfig: the API does not answer at ${url}`, {
       log: "journalctl -u cluster-os-api -u cluster-os-api-address",
       hint: `--address dhcp if the network has changed; \`${program} kubeconfig --close\` closes the port again`,
@@ -62,7 +61,7 @@ export function closeApi(server: Server): Promise<void> {
 /** The certificate of the API servers' CA, in base64. */
 export async function readAuthority(server: Server): Promise<string> {
   const field = "--output=jsonpath={.clusters[0].cluster.certificate-authority-data}";
-  const result = await server.machine.capture(
+  const result = await server.host.capture(
     kubectlCommand(["config", "view", "--minify", "--flatten", field]),
   );
   return outputOf("read the cluster's CA", result, server.context.program).trim();
@@ -89,10 +88,10 @@ async function chooseAccess(server: Server, choice: string | undefined): Promise
 }
 
 async function runAddressProgram(
-  { machine }: Server,
+  { host }: Server,
   ...args: readonly string[]
 ): Promise<{ readonly output?: string; readonly problem?: string }> {
-  const { exitCode, stdout, stderr } = await machine.capture([ADDRESS_PROGRAM, ...args]);
+  const { exitCode, stdout, stderr } = await host.capture([ADDRESS_PROGRAM, ...args]);
   return exitCode === 0 ? { output: stdout.trim() } : { problem: stderr.trim().split("\n").at(-1) ?? "" };
 }
 

@@ -2,27 +2,27 @@ import { delay } from "@cluster-os/std/drivers";
 import { callApi, type ApiCall } from "../../api-call.ts";
 import type { CommandError, Context } from "../../command.ts";
 import { waitForServer } from "../../kubectl.ts";
-import type { Machine } from "../../machines.ts";
+import type { Host } from "../../hosts.ts";
 import { findSite } from "../../site.ts";
 
 const WAIT_MS = 90_000;
 
 /** The server on which the command acts as the cluster's administrator. */
 export class Server {
-  readonly machine: Machine;
+  readonly host: Host;
   readonly context: Context;
 
-  constructor(machine: Machine, context: Context) {
-    this.machine = machine;
+  constructor(host: Host, context: Context) {
+    this.host = host;
     this.context = context;
   }
 
   static async find(context: Context): Promise<Server> {
-    return new Server(await waitForServer((await findSite(context)).machines, context), context);
+    return new Server(await waitForServer((await findSite(context)).hosts, context), context);
   }
 
   call<T>(what: string, call: ApiCall<T>): Promise<T> {
-    return callApi(this.machine, this.context, what, call);
+    return callApi(this.host, this.context, what, call);
   }
 
   /** Repeats `attempt` until it has a result, and throws `timeout` if that takes too long. */

@@ -23,7 +23,7 @@ import { callApi, type ApiCall } from "../../api-call.ts";
 import { creating, deleting, readObject, unlessConflict } from "../../api-objects.ts";
 import type { Context } from "../../command.ts";
 import { waitForServer } from "../../kubectl.ts";
-import type { Machine } from "../../machines.ts";
+import type { Host } from "../../hosts.ts";
 import { findSite } from "../../site.ts";
 import { waitForApi } from "../../wait-for-api.ts";
 
@@ -34,16 +34,16 @@ const SLURM_CLUSTERS = resourceOfDefinition<KubeObject & { readonly spec?: Parti
 
 /** The users in the Kubernetes API. */
 export class UserApi {
-  readonly #server: Machine;
+  readonly #server: Host;
   readonly #context: Context;
 
-  constructor(server: Machine, context: Context) {
+  constructor(server: Host, context: Context) {
     this.#server = server;
     this.#context = context;
   }
 
   static async open(context: Context): Promise<UserApi> {
-    return new UserApi(await waitForServer((await findSite(context)).machines, context), context);
+    return new UserApi(await waitForServer((await findSite(context)).hosts, context), context);
   }
 
   async list(): Promise<readonly ClusterUserObject[]> {

@@ -17,7 +17,7 @@ export async function readPasswordHash(
 ): Promise<string> {
   // Reading a terminal like a pipe would echo the password.
   const isPrompt = from === "prompt" || input.isTTY === true;
-  const password = isPrompt ? await askTwice(input, stderr) : await readPiped(input);
+  const password = isPrompt ? await promptTwice(input, stderr) : await readPiped(input);
   const problem = userPasswordProblem(password);
   if (problem !== undefined) throw new CommandError(`the password ${problem}`);
   return hash(password, PASSWORD_COST);
@@ -32,13 +32,13 @@ async function readPiped(input: Input): Promise<string> {
   return bytes.toString("utf8").replace(/\r?\n$/, "");
 }
 
-async function askTwice(input: Input, stderr: Output): Promise<string> {
+async function promptTwice(input: Input, stderr: Output): Promise<string> {
   if (input.isTTY !== true)
     throw new UsageError("cannot ask for a password without a terminal; pipe it in with --password-stdin");
   // Without an output stream, nothing that is typed is shown. Ctrl-C and Ctrl-D end the lines.
   const terminal = createInterface({ input, terminal: true, historySize: 0 });
   const lines = terminal[Symbol.asyncIterator]();
-  const ask = async (prompt: string): Promise<string> => {
+  const readHidden = async (prompt: string): Promise<string> => {
     stderr.write(prompt);
     const line = await lines.next();
     stderr.write("\n");
@@ -46,8 +46,8 @@ async function askTwice(input: Input, stderr: Output): Promise<string> {
     return line.value;
   };
   try {
-    const password = await ask("New password: ");
-    if ((await ask("Repeat it: ")) !== password)
+    const password = await readHidden("New password: ");
+    if ((await readHidden("Repeat it: ")) !== password)
       throw new CommandError("the two passwords differ; nothing was changed");
     return password;
   } finally {

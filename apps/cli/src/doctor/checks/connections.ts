@@ -45,14 +45,14 @@ function checkPeer(
   // A node that is booting, or whose bootstrap is stopped, is on the LAN without a mesh.
   const blocked = isMeshUp || isAlive ? failed : failed.filter(({ path }) => path === "lan");
   // UDP cannot be probed, but a mesh that carries nothing to a live node shows that WireGuard may be blocked.
-  const isMeshSilent = !isMeshUp && blocked.some(({ path }) => path === "mesh");
+  const isMeshUnreachable = !isMeshUp && blocked.some(({ path }) => path === "mesh");
   const { wireguard } = lanFlows(ports);
-  const suspects = isMeshSilent ? [wireguard, ...blocked] : blocked;
+  const suspects = isMeshUnreachable ? [wireguard, ...blocked] : blocked;
   if (suspects.length === 0) return [];
 
   const from = status.name;
   const names = (flows: readonly Flow[]): string => flows.map(({ name }) => name).join(", ");
-  const symptom = isMeshSilent
+  const symptom = isMeshUnreachable
     ? `${from} reaches ${peer} on the LAN but not through the mesh: ${names([wireguard, ...blocked.filter(({ path }) => path === "lan")])} or the mesh interface is blocked`
     : `${from} cannot connect to ${peer}, which is up: ${names(blocked)}`;
   const [cause] = [
@@ -79,7 +79,7 @@ function checkPeer(
   return [
     finding("foreign-firewall", symptom, {
       remedy: `${where}${alsoHere}. In general, ${CATALOGUE["foreign-firewall"].remedy}`,
-      ...(isMeshSilent && {
+      ...(isMeshUnreachable && {
         severity: "warning",
         why: "a firewall is the likely cause, unless WireGuard is down on one of the two nodes",
       }),

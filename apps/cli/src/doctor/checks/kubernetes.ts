@@ -12,7 +12,7 @@ export function checkKubernetes({ status, cluster, api }: HostFacts): readonly F
   const stillWrites = `etcd still has quorum with ${healthy} of ${voters.length} voters`;
   return [
     ...(api && !api.isReady && status?.kubernetes.state !== "waiting"
-      ? [finding("api-unreachable", `the Kubernetes API is unreachable: ${api.answer}`)]
+      ? [finding("api-unreachable", `the Kubernetes API is unreachable: ${api.response}`)]
       : []),
     ...unhealthy.map(({ name }) =>
       finding(

@@ -35,11 +35,11 @@ export function checkDiscovery(facts: HostFacts): readonly Finding[] {
   const hasLink = interfaces?.some((one) => one.hasCarrier && one.isUp) ?? true;
   if (!hasLink || discovery.beaconsSent < MIN_BEACONS) return [];
   const on = discovery.interfaces.length === 0 ? "no interface" : discovery.interfaces.join(", ");
-  const silentForMs = discovery.silentForMs ?? Infinity;
+  const sinceBeaconMs = discovery.silentForMs ?? Infinity;
   const findings: Finding[] = [];
-  if (clusterId === undefined && silentForMs > BEACON_TIMEOUT_MS)
+  if (clusterId === undefined && sinceBeaconMs > BEACON_TIMEOUT_MS)
     findings.push(...explainNoDiscovery(facts, on));
-  if (clusterId !== undefined && members.alive > 1 && silentForMs > BEACON_TIMEOUT_MS)
+  if (clusterId !== undefined && members.alive > 1 && sinceBeaconMs > BEACON_TIMEOUT_MS)
     findings.push(
       finding(
         "multicast-filtered",
@@ -80,7 +80,7 @@ export function checkPaths({ paths = [] }: HostFacts): readonly Finding[] {
 export function checkMembers({ status, nowMs }: HostFacts): readonly Finding[] {
   if (!status) return [];
   const { failed } = status.members;
-  const silent = (status.mesh?.peers ?? []).filter(
+  const unresponsive = (status.mesh?.peers ?? []).filter(
     ({ isAlive, lastHandshakeMs }) => isAlive && nowMs - (lastHandshakeMs ?? 0) > SESSION_MS,
   );
   return [
@@ -92,7 +92,7 @@ export function checkMembers({ status, nowMs }: HostFacts): readonly Finding[] {
             failed === 1 ? "one member is unreachable" : `${failed} members are unreachable`,
           ),
         ]),
-    ...silent.map(({ name, endpoint }) =>
+    ...unresponsive.map(({ name, endpoint }) =>
       finding(
         "peer-silent",
         `no encrypted packet from ${name}${endpoint === undefined ? "" : ` (${endpoint})`} for three minutes`,

@@ -24,7 +24,7 @@ function noNodeDiscovered({ status }: HostFacts, on: string): Finding {
 function wrongInterface(facts: HostFacts): Finding | undefined {
   const { interfaces = [], neighbours = [], status } = facts;
   const used = status?.discovery.interfaces ?? [];
-  const hosts = neighbours.filter(({ answers, isRouter }) => answers && !isRouter);
+  const hosts = neighbours.filter(({ isReachable, isRouter }) => isReachable && !isRouter);
   if (hosts.some((host) => used.includes(host.interface))) return undefined;
   const dead = interfaces.find((one) => !isLive(one));
   const live = interfaces.filter(isLive);
@@ -44,19 +44,19 @@ function clientIsolation({ interfaces = [], neighbours = [], status }: HostFacts
   const used = status?.discovery.interfaces ?? [];
   for (const { name, isWireless } of interfaces.filter((one) => isLive(one) && used.includes(one.name))) {
     const there = neighbours.filter((one) => one.interface === name);
-    const router = there.find(({ isRouter, answers }) => isRouter && answers);
+    const router = there.find(({ isRouter, isReachable }) => isRouter && isReachable);
     const hosts = there.filter(({ isRouter }) => !isRouter);
-    if (!router || hosts.some(({ answers }) => answers)) continue;
+    if (!router || hosts.some(({ isReachable }) => isReachable)) continue;
     const [link, isCertain] = [
       isWireless ? "the access point" : "the switch",
       isWireless || hosts.length > 0,
     ];
-    const asked =
+    const others =
       hosts.length === 0 ? "no other host does" : `not ${hosts.map(({ address }) => address).join(", ")}`;
-    const answer = `on ${name} the router ${router.address} answers, and ${asked}`;
+    const evidence = `on ${name} the router ${router.address} answers, and ${others}`;
     return isCertain
-      ? finding("client-isolation", `${answer}: ${link} isolates its clients`)
-      : finding("client-isolation", `${answer}: the other nodes are off, or ${link} isolates its clients`, {
+      ? finding("client-isolation", `${evidence}: ${link} isolates its clients`)
+      : finding("client-isolation", `${evidence}: the other nodes are off, or ${link} isolates its clients`, {
           severity: "warning",
         });
   }

@@ -1,6 +1,6 @@
 import type { NodeStatus } from "@cluster-os/api";
 import { Timeouts } from "@cluster-os/std";
-import type { Machine } from "../../machines.ts";
+import type { Host } from "../../hosts.ts";
 import { isMember } from "../../best-informed.ts";
 import type { ConnectionFacts } from "../facts.ts";
 import { readFrom } from "../read.ts";
@@ -18,14 +18,14 @@ const MAX_PEERS = 100;
  * that is just stopping is not mistaken for a firewall.
  */
 export async function tryConnections(
-  machine: Machine,
+  origin: Host,
   status: NodeStatus,
   ports: LanPorts,
 ): Promise<readonly ConnectionFacts[] | undefined> {
   // Peers are supposed to ignore a revoked node.
   if (!isMember(status)) return undefined;
   const peers = (status.mesh?.peers ?? []).slice(0, MAX_PEERS);
-  const attempt = (some: readonly Peer[]) => connectTo(machine, some, ports, timeoutOf(status));
+  const attempt = (some: readonly Peer[]) => connectTo(origin, some, ports, timeoutOf(status));
   const first = await attempt(peers);
   const doubtful = first?.filter(
     ({ probes, respondsOn }) => respondsOn.length > 0 && !probes.every(({ result }) => isPathOpen(result)),
@@ -54,13 +54,13 @@ function confirm(first: ConnectionFacts, second: ConnectionFacts | undefined): C
 }
 
 async function connectTo(
-  machine: Machine,
+  origin: Host,
   peers: readonly Peer[],
   ports: LanPorts,
   timeoutMs: number,
 ): Promise<readonly ConnectionFacts[] | undefined> {
   const targets = peers.flatMap((peer) => targetsOf(peer, ports));
-  const results = await probe(machine, targets, { timeoutMs });
+  const results = await probe(origin, targets, { timeoutMs });
   if (!results) return undefined;
   const tried = targets.map((target, at) => ({ ...target, result: results[at] ?? "timeout" }));
   return Promise.all(
@@ -70,7 +70,7 @@ async function connectTo(
         const onPath = own.filter(({ flow }) => flow.path === path);
         if (!onPath[0]) return [];
         const hasReplied = onPath.some(({ result }) => isPathOpen(result) || result === "rejected");
-        return hasReplied || (await answersPing(machine, onPath[0].host)) ? [path] : [];
+        return hasReplied || (await respondsToPing(origin, onPath[0].host)) ? [path] : [];
       };
       return {
         peer: name,
@@ -95,13 +95,13 @@ function targetsOf(
   ];
 }
 
-async function answersPing(machine: Machine, host: string): Promise<boolean> {
-  return (await readFrom(machine, ["ping", "-n", "-q", "-c", "1", "-W", "1", host])) !== undefined;
+async function respondsToPing(origin: Host, host: string): Promise<boolean> {
+  return (await readFrom(origin, ["ping", "-n", "-q", "-c", "1", "-W", "1", host])) !== undefined;
 }
 
 /** Adds a connection from a local pod to one peer that the node itself can reach, which tests forwarding. */
 export async function tryFromPod(
-  machine: Machine,
+  origin: Host,
   status: NodeStatus,
   connections: readonly ConnectionFacts[],
 ): Promise<readonly ConnectionFacts[]> {
@@ -109,17 +109,17 @@ export async function tryFromPod(
     probes.some(({ flow, result }) => flow.port === POD_FLOW.port && isPathOpen(result)),
   );
   const host = status.mesh?.peers.find(({ name }) => name === reachable?.peer)?.address;
-  const namespace = await findPodNamespace(machine);
+  const namespace = await findPodNamespace(origin);
   if (host === undefined || namespace === undefined) return connections;
   const options = { timeoutMs: 2 * timeoutOf(status), namespace };
-  const [result] = (await probe(machine, [{ host, port: POD_FLOW.port }], options)) ?? [];
+  const [result] = (await probe(origin, [{ host, port: POD_FLOW.port }], options)) ?? [];
   return connections.map((one) =>
     one === reachable && result ? { ...one, probes: [...one.probes, { flow: POD_FLOW, result }] } : one,
   );
 }
 
 /** The network namespace of any pod on this node's pod bridge. */
-async function findPodNamespace(machine: Machine): Promise<string | undefined> {
-  const ports = await readFrom(machine, ["ip", "-oneline", "link", "show", "master", POD_BRIDGE]);
+async function findPodNamespace(origin: Host): Promise<string | undefined> {
+  const ports = await readFrom(origin, ["ip", "-oneline", "link", "show", "master", POD_BRIDGE]);
   return / link-netns ([\w.-]+)/.exec(ports ?? "")?.[1];
 }

@@ -1,5 +1,5 @@
 import type { NodeStatus } from "@cluster-os/api";
-import type { Machine } from "../../machines.ts";
+import type { Host } from "../../hosts.ts";
 import type { IptablesFacts, HostFacts } from "../facts.ts";
 import { readFrom } from "../read.ts";
 import { findBlockers, readChains } from "./blockers.ts";
@@ -9,20 +9,17 @@ import { DEFAULT_PORTS, forwarded, linkTo, POD_BRIDGE, type LanPorts } from "./f
 type FirewallFacts = Pick<HostFacts, "packetFilter" | "iptables" | "ports" | "connections" | "podGateway">;
 
 /** Reads a node's packet filters and tries connections from it to its peers. */
-export async function gatherFirewall(
-  machine: Machine,
-  status: NodeStatus | undefined,
-): Promise<FirewallFacts> {
+export async function gatherFirewall(host: Host, status: NodeStatus | undefined): Promise<FirewallFacts> {
   const [ruleset, iptables, ports, bridge] = await Promise.all([
-    readFrom(machine, ["nft", "--json", "list", "ruleset"]),
-    readIptables(machine),
-    readPorts(machine),
-    readFrom(machine, ["ip", "-oneline", "-4", "address", "show", "dev", POD_BRIDGE]),
+    readFrom(host, ["nft", "--json", "list", "ruleset"]),
+    readIptables(host),
+    readPorts(host),
+    readFrom(host, ["ip", "-oneline", "-4", "address", "show", "dev", POD_BRIDGE]),
   ]);
   const packetFilter = ruleset?.startsWith("{") ? ruleset : undefined;
   const podGateway = / inet ([\d.]+)/.exec(bridge ?? "")?.[1];
   const rules = { packetFilter, iptables, ports, podGateway };
-  const connections = status && (await tryConnections(machine, status, ports));
+  const connections = status && (await tryConnections(host, status, ports));
   if (!status || !connections) return rules;
   const [peer] = status.mesh?.peers ?? [];
   const link = peer && linkTo(status, peer, "pods");
@@ -33,11 +30,11 @@ export async function gatherFirewall(
     findBlockers(readChains(rules), forwarded(podGateway, link)).length > 0;
   return {
     ...rules,
-    connections: isInQuestion ? await tryFromPod(machine, status, connections) : connections,
+    connections: isInQuestion ? await tryFromPod(host, status, connections) : connections,
   };
 }
 
-async function readIptables(machine: Machine): Promise<readonly IptablesFacts[]> {
+async function readIptables(host: Host): Promise<readonly IptablesFacts[]> {
   // Without a table name, these programs print only the tables that exist and load no kernel module.
   const programs = [
     ["iptables", "iptables-nft-save"],
@@ -47,7 +44,7 @@ async function readIptables(machine: Machine): Promise<readonly IptablesFacts[]>
   ] as const;
   const found = await Promise.all(
     programs.map(async ([program, save]) => {
-      const rules = /^\*filter$[^]*?^COMMIT$/m.exec((await readFrom(machine, [save])) ?? "")?.[0];
+      const rules = /^\*filter$[^]*?^COMMIT$/m.exec((await readFrom(host, [save])) ?? "")?.[0];
       return rules === undefined ? [] : [{ program, rules }];
     }),
   );
@@ -55,9 +52,9 @@ async function readIptables(machine: Machine): Promise<readonly IptablesFacts[]>
 }
 
 /** Reads the configured ports from bootstrap's firewall rules. */
-async function readPorts(machine: Machine): Promise<LanPorts> {
+async function readPorts(host: Host): Promise<LanPorts> {
   try {
-    const { rules } = await (await machine.api()).firewall();
+    const { rules } = await (await host.api()).firewall();
     const text = rules.map(({ rule }) => rule).join("\n");
     const portOf = (service: string, usual: number): number =>
       Number(new RegExp(`^udp dport (\\d+) accept +# ${service}`, "m").exec(text)?.[1] ?? usual);

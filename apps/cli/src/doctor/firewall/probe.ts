@@ -1,4 +1,4 @@
-import type { Machine } from "../../machines.ts";
+import type { Host } from "../../hosts.ts";
 import type { ProbeResult } from "../facts.ts";
 import { readFrom } from "../read.ts";
 
@@ -56,12 +56,12 @@ export interface ProbeOptions {
 
 /** Tries TCP connections from a node. Returns undefined if the probe could not run there. */
 export async function probe(
-  machine: Machine,
+  origin: Host,
   targets: readonly Target[],
   { timeoutMs, namespace }: ProbeOptions,
 ): Promise<readonly ProbeResult[] | undefined> {
   if (targets.length === 0) return [];
-  const output = await readFrom(machine, [
+  const output = await readFrom(origin, [
     ...(namespace === undefined ? [] : ["nsenter", `--net=/run/netns/${namespace}`]),
     ...["perl", "-e", SCRIPT, "--", String(timeoutMs / 1000)],
     ...targets.flatMap(({ host, port }) => [host, String(port)]),

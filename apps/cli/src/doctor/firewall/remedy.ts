@@ -10,7 +10,7 @@ export function describeChain({ table, name, program, manager }: ForeignChain): 
   return `the table "${table}" (chain ${name}${tool === undefined ? "" : `, managed by ${tool}`})`;
 }
 
-/** Tells the administrator how to let the flows through the chain, with the tool that owns it. */
+/** Describes how to let the flows through the chain, with the tool that owns it. */
 export function remedyFor(chain: ForeignChain, flows: readonly Flow[], node: string): string {
   if (!PLAIN_NAMES.test(`${chain.table} ${chain.name}`))
     return `on ${node}, allow this traffic in that chain`;

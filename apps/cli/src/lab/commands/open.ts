@@ -5,7 +5,7 @@ import { CommandError } from "../../command.ts";
 import type { LabCommand, LabContext } from "../control.ts";
 import { hasJupyter } from "../../jupyter/read.ts";
 import { describeLogin, OPEN_PORT } from "../../jupyter/summary.ts";
-import type { LabMachine } from "../../machines.ts";
+import type { LabMachine } from "../../hosts.ts";
 
 const HTTPS_PORT = 443;
 

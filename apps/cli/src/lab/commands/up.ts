@@ -15,7 +15,7 @@ import { openProgress, type Progress } from "../../output/progress.ts";
 import { runMpiJob } from "../mpi-job.ts";
 import { observe } from "../../site.ts";
 import { waitForSharedHome } from "../first-mount.ts";
-import type { LabMachine, Machine, Observation } from "../../machines.ts";
+import type { LabMachine, Host, Observation } from "../../hosts.ts";
 import { renderMesh } from "../../views.ts";
 import { waitFor } from "@cluster-os/std/drivers";
 
@@ -264,7 +264,7 @@ function tooSlow(
   );
 }
 
-async function showCluster(server: Machine, context: LabContext): Promise<void> {
+async function showCluster(server: Host, context: LabContext): Promise<void> {
   const { stdout } = context;
   const { mesh, name } = await (await server.api()).status();
   stdout.write("\n$ kubectl get clusternodes -o wide\n");

@@ -15,7 +15,7 @@ import {
 } from "@cluster-os/lab";
 import { describeError, Timeouts } from "@cluster-os/std";
 import { CommandError } from "../../command.ts";
-import type { Captured, KubeAccess, LabMachine, LocalApi, LogChoice, RunOptions } from "../../machines.ts";
+import type { Captured, KubeAccess, LabMachine, LocalApi, LogChoice, RunOptions } from "../../hosts.ts";
 import type { LabControl, LabDriver, LabUpOptions } from "../control.ts";
 import { buildLab } from "./build.ts";
 import { dialFrom, tunnel } from "./tunnel.ts";

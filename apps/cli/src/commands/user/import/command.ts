@@ -72,8 +72,8 @@ function rejectProblems(path: string, problems: readonly string[]): void {
 /** A script needs --yes only to hand over the files of a removed user or group. */
 async function confirmPlan({ steps, restored }: Plan, { confirm, stdin }: ImportContext): Promise<void> {
   const hasChanges = steps.some(({ existing, joins }) => !existing || joins.length > 0);
-  const mustAsk = restored.length > 0 || (hasChanges && stdin().isTTY === true);
-  if (!mustAsk || (await confirm?.("Import?"))) return;
+  const needsConfirmation = restored.length > 0 || (hasChanges && stdin().isTTY === true);
+  if (!needsConfirmation || (await confirm?.("Import?"))) return;
   throw new CommandError("no user was added, because the plan was not confirmed", {
     hint: "the same command with --yes",
   });

@@ -49,7 +49,7 @@ export interface LocalApi {
 
 export interface RunOptions {
   /**
-   * Environment variables for the command. Never put secrets here, because any user on the machine can read
+   * Environment variables for the command. Never put secrets here, because any user on the host can read
    * them.
    */
   readonly env?: Readonly<Record<string, string>>;
@@ -64,22 +64,22 @@ export interface Captured {
 }
 
 export interface KubeAccess {
-  /** A path on the machine. */
+  /** A path on the host. */
   readonly kubeconfig: string;
   /** The timeout of one request, on ordinary hardware. */
   readonly timeoutMs: number;
 }
 
 /** The target of a command: a lab machine or the local host. */
-export interface Machine {
+export interface Host {
   /** "m1" in a lab. */
   readonly name: string;
   isRunning(): Promise<boolean>;
-  /** Why the machine has halted although it has power. Undefined if it is healthy or off. */
+  /** Why the host has halted although it has power. Undefined if it is healthy or off. */
   fault?(): Promise<string | undefined>;
-  /** Returns its local API. Throws if the machine is off. */
+  /** Returns its local API. Throws if the host is off. */
   api(): Promise<LocalApi>;
-  /** Returns a client that reaches the Kubernetes API from this machine. It needs no disposal. */
+  /** Returns a client that reaches the Kubernetes API from this host. It needs no disposal. */
   kubernetes(access: KubeAccess): Promise<KubeClient>;
   /** Runs a command on this process's terminal and returns its exit code. */
   run(argv: readonly string[], options?: RunOptions): Promise<number>;
@@ -95,7 +95,7 @@ export interface LogChoice {
 }
 
 /** A machine that this host can power on and off. */
-export interface LabMachine extends Machine {
+export interface LabMachine extends Host {
   readonly number: number;
   /** The node name in its last log line, for machines that are off. */
   lastNodeName(): Promise<string | undefined>;
@@ -117,14 +117,14 @@ export interface LabView {
   machines(): Promise<readonly LabMachine[]>;
 }
 
-/** A machine's observed state: off, unresponsive, or with a status. */
+/** A host's observed state: off, unresponsive, or with a status. */
 export interface Observation {
   readonly machine: string;
   readonly isRunning: boolean;
-  /** Why the machine has halted although it has power. */
+  /** Why the host has halted although it has power. */
   readonly fault?: string;
   /** Undefined while its bootstrap does not respond. */
   readonly status: NodeStatus | undefined;
-  /** Why a running machine's status could not be read. */
+  /** Why a running host's status could not be read. */
   readonly statusError: string | undefined;
 }

@@ -2,19 +2,19 @@ import { connect } from "node:net";
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { execa } from "execa";
 import { CommandError } from "../command.ts";
-import type { Captured, Machine, RunOptions } from "../machines.ts";
+import type { Captured, Host, RunOptions } from "../hosts.ts";
 
 // Users cannot read the config file, so the first call must allow for a slow node.
 const localApi = new LocalApiClient({ firstStatusTimeoutMs: 50_000 });
 
 /** The local host, as a cluster node. */
-export const thisMachine: Machine = {
+export const localHost: Host = {
   name: "this machine",
   isRunning: () => Promise.resolve(true),
   api: () => Promise.resolve(localApi),
   kubernetes: async (access) => {
     const { openKubeClient } = await import("./kube-client.ts");
-    return openKubeClient(thisMachine, (host, port) => connect({ host, port, noDelay: true }), access);
+    return openKubeClient(localHost, (host, port) => connect({ host, port, noDelay: true }), access);
   },
   run: async (argv, options) => (await exec(argv, "inherit", options)).exitCode,
   capture: (argv, options) => exec(argv, "pipe", options),
