@@ -113,7 +113,7 @@ export function desire(
   });
 }
 
-/** Runs `sync`, then `store` if it asks for that, and `sync` again, as systemd does. */
+/** Runs `sync`, then `store` if it requests that, and `sync` again, as systemd does. */
 export async function settle(): Promise<EnvironmentsNodeStatus> {
   await sync({ start: () => runStoreWork(silentLogger) }, silentLogger);
   return syncOnly();

@@ -30,6 +30,6 @@ if [ -d "$folder/first" ]; then
   inside env DEBIAN_FRONTEND=noninteractive pam-auth-update --package
   inside ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key
   inside /usr/sbin/sshd
-  patiently idle
+  eventually idle
 fi
 inside /node --conditions=@cluster-os/source "$repository/node_modules/mocha/bin/mocha.js" --no-config --exit --timeout 120000 "$SUITE"

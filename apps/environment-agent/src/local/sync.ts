@@ -23,7 +23,7 @@ import { provideVolume } from "./volume.ts";
 
 const MAX_MESSAGE_LENGTH = 1024;
 
-interface Round {
+interface SyncPass {
   readonly desired: EnvironmentsDesired;
   readonly store: StoreRecord;
   readonly used: ReadonlySet<string>;
@@ -48,18 +48,18 @@ async function reconcile(units: Pick<Units, "start">, logger: Logger): Promise<S
   const retired = desired.remove.filter(({ id }) => existsSync(environmentPrefix(id)));
   const ids = [...new Set([...[...retired, ...desired.images].map(({ id }) => id), ...(await localIds())])];
   const superseded = ids.filter((id) => !isDefault(desired, id));
-  const round = { desired, store, logger, used: await versionsInUse(superseded) };
+  const pass = { desired, store, logger, used: await versionsInUse(superseded) };
 
   const outcomes: Outcome[] = [];
   for (const id of ids) {
     outcomes.push(
-      await syncImage(id, round).catch((error: unknown) => {
+      await syncImage(id, pass).catch((error: unknown) => {
         logger.error("cannot provide an image", { id, error: describeError(error) });
         return { report: failed(id, describeError(error)) };
       }),
     );
   }
-  const report = await offerToUsers(outcomes, round);
+  const report = await offerToUsers(outcomes, pass);
   await writeJson(ENVIRONMENTS_REPORT_PATH, report);
 
   const needsStore =
@@ -70,15 +70,15 @@ async function reconcile(units: Pick<Units, "start">, logger: Logger): Promise<S
 
   const hasFailure = report.message !== undefined || report.images.some(({ state }) => state !== "Mounted");
   // No fact of the record shows when a mount stops being busy.
-  const isBusy = retired.some(({ id }) => !round.used.has(id));
+  const isBusy = retired.some(({ id }) => !pass.used.has(id));
   if (needsStore || needsBuild || hasFailure || isBusy) return undefined;
   return {
     mounted: report.images.map(({ id }) => id),
-    usage: new Map(superseded.map((id) => [id, round.used.has(id)])),
+    usage: new Map(superseded.map((id) => [id, pass.used.has(id)])),
   };
 }
 
-async function syncImage(id: string, { desired, store, used, logger }: Round): Promise<Outcome> {
+async function syncImage(id: string, { desired, store, used, logger }: SyncPass): Promise<Outcome> {
   const isRetired = desired.remove.some((removal) => removal.id === id);
   if (isRetired && !used.has(id) && (await removeLocal(id))) {
     logger.info("removed a retired image", { id });
@@ -114,7 +114,7 @@ async function syncImage(id: string, { desired, store, used, logger }: Round): P
 /** Writes the catalog, and returns the node's report. */
 async function offerToUsers(
   outcomes: readonly Outcome[],
-  { desired, logger }: Round,
+  { desired, logger }: SyncPass,
 ): Promise<EnvironmentsNodeStatus> {
   const variables = new Map(
     outcomes.flatMap(({ mounted }) => (mounted ? [[mounted.id, variablesOf(mounted)] as const] : [])),
