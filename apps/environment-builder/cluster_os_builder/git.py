@@ -12,7 +12,7 @@ from .settings import Settings
 from .sources import Sources
 
 TIMEOUT_SECONDS = 3600
-# A server may be silent while it packs a large repository.
+# A server may send nothing while it packs a large repository.
 SILENCE_FACTOR = 4
 
 

@@ -13,7 +13,7 @@ from .target import ENVIRONMENTS, PLATFORM
 
 # Raise this when a change of the builder makes the same packages give another image.
 RECIPE_VERSION = 1
-# Only a lock with sources has this version. An older builder then refuses it, and does not leave them out.
+# Only a lock with sources has this version. An older builder then rejects it, and does not leave them out.
 VERSION_WITH_SOURCES = 2
 SAFE_NAME = re.compile(r"\w[\w.+!=-]*")
 

@@ -24,7 +24,7 @@ def manifest(request: Request, lock: Lock, sha256: str, size: int, kernel: bool)
                 "name": package.name,
                 "version": package.version,
                 "source": source,
-                "requested": request.asks_for(package.name) or package.name in by_url,
+                "requested": request.includes(package.name) or package.name in by_url,
             }
             for source, packages in (("conda", lock.conda), ("pip", lock.pip))
             for package in sorted(packages, key=lambda package: package.name)

@@ -1,7 +1,7 @@
 """Runs the builder's pip as if it were an environment's: LIBRARIES INSTALLED PYTHON_VERSION MAX_BYTES ARG...
 
 Resolving needs the network, so the environment's own Python must not run, nor any package's code.
-Standard input is a socket, on which the builder answers the URL of a source package with its metadata.
+Standard input is a socket, on which the builder responds to the URL of a source package with its metadata.
 This script replaces some internals of the pinned pip, which test_pip.py and test_sources.py cover.
 """
 
@@ -43,9 +43,9 @@ def main(libraries: str, installed: str, version: str, max_bytes: str, *argument
     # If a later pip takes another path to a source package, it must fail and not run that code.
     unpack = prepare.unpack_url
     prepare.unpack_url = lambda link, *args, **options: (
-        unpack(link, *args, **options) if link.is_wheel and not link.is_vcs else refuse(link)
+        unpack(link, *args, **options) if link.is_wheel and not link.is_vcs else reject(link)
     )
-    importlib.import_module("pip._internal.distributions").__dict__["SourceDistribution"] = refuse
+    importlib.import_module("pip._internal.distributions").__dict__["SourceDistribution"] = reject
     return int(pip(list(arguments)))
 
 
@@ -63,7 +63,7 @@ def allow_sources() -> None:
         return wheels if any(not wheel.link.is_yanked for wheel in wheels) else found
 
     CandidateEvaluator.get_applicable_candidates = prefer_wheels
-    # pip refuses sources for another Python, because it would get their metadata from this one.
+    # pip rejects sources for another Python, because it would get their metadata from this one.
     cmdoptions.check_dist_restriction = lambda *_, **__: None
     # pip would skip a fork that has the same version as the conda package.
     Factory.get_dist_to_uninstall = lambda *_: None
@@ -93,7 +93,7 @@ def delegate_sources() -> None:
     prepare.RequirementPreparer.prepare_linked_requirement = prepare_any
 
 
-def refuse(source: object) -> NoReturn:
+def reject(source: object) -> NoReturn:
     sys.exit(f"ERROR: {source} is not a wheel")
 
 

@@ -40,7 +40,7 @@ class Request:
     cuda: str
     imports: list[str]
 
-    def asks_for(self, package: str) -> bool:
+    def includes(self, package: str) -> bool:
         names = [str(spec.name.normalized) for spec in self.specs]
         names += [requirement.name for requirement in self.pip.requirements]
         return canonical_name(package) in map(canonical_name, names)

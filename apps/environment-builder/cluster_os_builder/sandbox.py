@@ -36,7 +36,7 @@ def find_bubblewrap() -> list[str]:
         *("--die-with-parent", "--new-session", "--dev", "/dev"),
         *(argument for path in SYSTEM_PATHS for argument in ("--ro-bind-try", path, path)),
     ]
-    # The kernel refuses a new /proc where parts of the present one are covered, as in a container.
+    # The kernel denies a new /proc where parts of the present one are covered, as in a container.
     for proc in (["--proc", "/proc"], ["--ro-bind", "/proc", "/proc"]):
         result = subprocess.run([*command, *proc, "/bin/true"], capture_output=True, text=True)
         if result.returncode == 0:

@@ -64,7 +64,7 @@ def _solve_in_channels(request: Request, network: Network, cache: Path) -> list[
     for channel in request.channels + [spec.channel.base_url for spec in request.specs if spec.channel]:
         url = sources.channel_url(channel)
         origins.setdefault(sources.mirrored(url), url)
-        _require_answer(channel, sources.mirrored(url), network)
+        _require_reachable(channel, sources.mirrored(url), network)
     records = _solve(request, list(origins), sources, cache)
     # sort_topologically returns records without their URLs.
     by_name = {record.name.normalized: record for record in records}
@@ -72,7 +72,7 @@ def _solve_in_channels(request: Request, network: Network, cache: Path) -> list[
     return [_package(by_name[record.name.normalized], origins) for record in ordered]
 
 
-def _require_answer(channel: str, url: str, network: Network) -> None:
+def _require_reachable(channel: str, url: str, network: Network) -> None:
     # rattler has only a timeout for a whole transfer, which must be long enough for a large index.
     try:
         network.probe(f"{url}noarch/repodata.json")

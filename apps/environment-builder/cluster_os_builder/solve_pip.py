@@ -72,7 +72,7 @@ class Pip:
         return sorted(packages, key=lambda package: (isinstance(package, Source), package.name))
 
     def _run(self, work: Path, describe: Describe) -> dict[str, Source]:
-        """Returns the sources that pip asked about, by the key that its report has in place of their URL."""
+        """Returns the sources that pip queried, by the key that its report has in place of their URL."""
         sources: dict[str, Source] = {}
         ours, theirs = socket.socketpair()
         with ours, ours.makefile("rw") as channel, self._start(work, theirs) as process:

@@ -109,7 +109,7 @@ def verify_imports(sandbox: Sandbox, request: Request, lock: Lock) -> bool:
     try:
         verify("ipykernel")
     except BuildError:
-        if request.asks_for("ipykernel"):
+        if request.includes("ipykernel"):
             raise
         return False
     return True

@@ -102,10 +102,10 @@ def test_cuda_only_on_request(site: Site) -> None:
 
 
 def test_unreachable_channel_is_named(site: Site, closed_url: str) -> None:
-    with socket.create_server(("127.0.0.1", 0)) as silent:
+    with socket.create_server(("127.0.0.1", 0)) as unresponsive:
         for url, why, timeout in (
             (f"{closed_url}/gone", "Connection refused", 30),
-            (f"http://127.0.0.1:{silent.getsockname()[1]}/silent", "timed out", 1),
+            (f"http://127.0.0.1:{unresponsive.getsockname()[1]}/unresponsive", "timed out", 1),
             (f"{site.url}/typo", "noarch", 30),
         ):
             result = site.run("lock", "app", channels=[url], settings={"timeoutSeconds": timeout})

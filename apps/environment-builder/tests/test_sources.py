@@ -38,7 +38,7 @@ def python(site: Site) -> None:
 def project(
     name: str, requires: Sequence[str] = (), tools: Sequence[str] = (), code: str = ""
 ) -> dict[str, str]:
-    """The files of a package in the folder `name`. `code` runs before each hook of its backend."""
+    """The files of a package in the directory `name`. `code` runs before each hook of its backend."""
     system = f"requires = {json.dumps(tools)}\nbuild-backend = 'backend'\nbackend-path = ['.']"
     return {
         f"{name}/pyproject.toml": f"[build-system]\n{system}",
