@@ -25,7 +25,7 @@ describe("console: a booting node", function () {
   });
   afterEach(() => tree[Symbol.dispose]());
 
-  it("misses a cable only after its card has had time to find a link", async () => {
+  it("misses a cable only after its NIC has had time to find a link", async () => {
     for (const [name, content] of Object.entries({ device: "", type: "1", flags: "0x1002" }))
       tree.write(`sys/class/net/test0/${name}`, content);
     expect(await problemsAt(30)).to.equal("");
@@ -35,7 +35,7 @@ describe("console: a booting node", function () {
     expect(await problemsAt(61)).to.include("No network cable");
   });
 
-  it("misses a card only after drivers have had time to load", async () => {
+  it("misses a NIC only after drivers have had time to load", async () => {
     expect(await problemsAt(10)).to.equal("");
     expect(await problemsAt(81)).to.include("No network card");
   });

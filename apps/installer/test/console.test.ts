@@ -75,10 +75,10 @@ describe("console: the screen", () => {
     ["0 of 1 are healthy", factsOf({ ...SERVING, controlPlane: { voters: [down], learners: [] } })],
     ["services on this node", factsOf({ ...SERVING, kubernetes: { state: "starting", epoch: 0 } })],
     ["has left its cluster", factsOf(SERVING, { bootstrap: { state: "left" } })],
-    ["a response from", factsOf(SERVING, { bootstrap: { state: "silent" } })],
+    ["a response from", factsOf(SERVING, { bootstrap: { state: "unresponsive" } })],
     ["stopped: a damaged key", factsOf(SERVING, { bootstrap: { state: "stopped", error: "a damaged key" } })],
   ] as const) {
-    it(`says "${text}" instead of Ready`, () => {
+    it(`shows "${text}" instead of Ready`, () => {
       expect(renderChanges(undefined, reportOf(facts)).join("\n"))
         .to.include(text)
         .and.not.include("Ready");
@@ -105,7 +105,7 @@ describe("console: lines for the serial port", () => {
 });
 
 describe("console: network problems", () => {
-  it("are not reported while one card has an address", () => {
+  it("are not reported while one NIC has an address", () => {
     expect(networkProblem({ cards: [RADIO, CABLE], wifi: { ssid: "Lab" } })).to.equal(undefined);
   });
 

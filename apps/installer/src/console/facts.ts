@@ -3,7 +3,7 @@ import type { ClusterOverview, JupyterConsole, NodeStatus } from "@cluster-os/ap
 import type { ConfigProblem } from "@cluster-os/config";
 import type { Timeouts } from "@cluster-os/std";
 
-/** A physical network card. */
+/** A physical network interface. */
 export interface Nic {
   readonly name: string;
   readonly mac: string;
@@ -13,12 +13,12 @@ export interface Nic {
   readonly addresses: readonly string[];
 }
 
-/** Why no WiFi card has joined the configured network. */
+/** Why no WiFi NIC has joined the configured network. */
 export type WifiFailure = "switched-off" | "not-found" | "wrong-key" | "refused" | "connecting";
 
 export type Bootstrap =
   | { readonly state: "running"; readonly status: NodeStatus }
-  | { readonly state: "left" | "silent" }
+  | { readonly state: "left" | "unresponsive" }
   /** `error` is the message with which it last exited. */
   | { readonly state: "stopped"; readonly error?: string };
 
@@ -32,7 +32,7 @@ export interface Facts {
   readonly hostName: string;
   readonly bootstrap: Bootstrap;
   readonly cards: readonly Nic[];
-  /** Whether the boot is so recent that a card, a link or an address may still be on its way. */
+  /** Whether the boot is so recent that a NIC, a link or an address may still be on its way. */
   readonly isNetworkStarting: boolean;
   readonly wifi?: { readonly ssid: string; readonly failure?: WifiFailure };
   /** The condition Ready of the node's ClusterNode. */

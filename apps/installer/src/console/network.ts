@@ -11,17 +11,17 @@ export function routableAddresses({ addresses }: Nic): readonly string[] {
 
 /** Seconds after boot by which drivers have loaded and the interfaces are up. */
 const CARDS_UP_S = 60;
-/** Seconds that a card needs from then on to negotiate a link and get an address. */
+/** Seconds that a NIC needs from then on to negotiate a link and get an address. */
 const ADDRESS_S = 20;
 const MAX_TIMEOUT_SCALE = 5;
 
-/** Both times are seconds since boot. `upAt` is when a card was first seen switched on. */
+/** Both times are seconds since boot. `upAt` is when a NIC was first seen switched on. */
 export function isNetworkStarting(uptime: number, upAt: number | undefined, timeouts: Timeouts): boolean {
   const capped = new Timeouts(Math.min(timeouts.scale, MAX_TIMEOUT_SCALE));
   return uptime < Math.min(upAt ?? Infinity, capped.seconds(CARDS_UP_S)) + capped.seconds(ADDRESS_S);
 }
 
-/** Returns nothing while any card has an address. */
+/** Returns nothing while any NIC has an address. */
 export function networkProblem({ cards, wifi }: Pick<Facts, "cards" | "wifi">): string | undefined {
   const linked = cards.filter(({ hasLink }) => hasLink);
   if (linked.some((card) => routableAddresses(card).length > 0)) return undefined;

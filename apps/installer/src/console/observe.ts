@@ -52,8 +52,8 @@ export class Observer {
     await this.#readConfig();
     const { wifi } = this.#config;
     const timeouts = new Timeouts(this.#config.patience);
-    const cards = this.#cards();
-    const isOffline = cards.some(({ isWifi }) => isWifi) && !cards.some(({ hasLink }) => hasLink);
+    const nics = this.#nics();
+    const isOffline = nics.some(({ isWifi }) => isWifi) && !nics.some(({ hasLink }) => hasLink);
     const files: NodeFiles = {
       read: (path) => this.#read(path),
       exists: (path) => existsSync(join(this.#root, path)),
@@ -64,8 +64,8 @@ export class Observer {
     return {
       hostName: this.#read("proc/sys/kernel/hostname"),
       bootstrap: await this.#bootstrap(timeouts),
-      cards,
-      isNetworkStarting: this.#isNetworkStarting(cards, timeouts),
+      cards: nics,
+      isNetworkStarting: this.#isNetworkStarting(nics, timeouts),
       ...(wifi && { wifi: { ssid: wifi.ssid, ...(isOffline && { failure: await this.#wifiFailure() }) } }),
       clusterNode: readClusterNode(files),
       ...(sharedHome && { sharedHome }),
@@ -105,7 +105,8 @@ export class Observer {
       const client = new LocalApiClient({ socketPath: join(this.#root, LOCAL_API_SOCKET), timeouts });
       return { state: "running", status: await client.status() };
     } catch (error) {
-      if (!(error instanceof LocalApiError) || error.reason !== "not-running") return { state: "silent" };
+      if (!(error instanceof LocalApiError) || error.reason !== "not-running")
+        return { state: "unresponsive" };
     }
     if (existsSync(join(this.#root, "var/lib/cluster-os/left"))) return { state: "left" };
     if (this.#configProblems.length > 0) return { state: "stopped" };
@@ -114,7 +115,7 @@ export class Observer {
     return { state: "stopped", ...(error !== undefined && { error }) };
   }
 
-  #cards(): readonly Nic[] {
+  #nics(): readonly Nic[] {
     const addresses = networkInterfaces();
     return this.#list("sys/class/net").flatMap((name) => {
       const directory = `sys/class/net/${name}`;
@@ -124,7 +125,7 @@ export class Observer {
         name,
         mac: this.#read(`${directory}/address`),
         isWifi: has("phy80211"),
-        // A WiFi card has a carrier, but is dormant, until the access point has accepted the key.
+        // A WiFi NIC has a carrier, but is dormant, until the access point has accepted the key.
         hasLink:
           this.#read(`${directory}/carrier`) === "1" && this.#read(`${directory}/operstate`) !== "dormant",
         addresses: (addresses[name] ?? []).map(({ address }) => address),
@@ -132,10 +133,10 @@ export class Observer {
     });
   }
 
-  #isNetworkStarting(cards: readonly Nic[], timeouts: Timeouts): boolean {
+  #isNetworkStarting(nics: readonly Nic[], timeouts: Timeouts): boolean {
     const uptime = Number.parseFloat(this.#read("proc/uptime"));
     if (Number.isNaN(uptime)) return false;
-    if (cards.some(({ name }) => (Number(this.#read(`sys/class/net/${name}/flags`)) & IFF_UP) !== 0))
+    if (nics.some(({ name }) => (Number(this.#read(`sys/class/net/${name}/flags`)) & IFF_UP) !== 0))
       this.#cardUpAt ??= uptime;
     return isNetworkStarting(uptime, this.#cardUpAt, timeouts);
   }

@@ -114,7 +114,7 @@ function waitingFor(facts: Facts): string | undefined {
   switch (bootstrap.state) {
     case "left":
       return "`cluster-os join`, because this node has left its cluster.";
-    case "silent":
+    case "unresponsive":
       return "a response from the bootstrap service. The node may be overloaded.";
     case "stopped":
       return configProblems.length > 0

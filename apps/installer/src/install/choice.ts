@@ -17,7 +17,7 @@ export type Choice =
   | { readonly action: "countdown"; readonly disk: InspectedDisk }
   /** One of these disks may be erased with consent at the keyboard. */
   | { readonly action: "ask"; readonly disks: readonly InspectedDisk[] }
-  /** The machine already has Cluster-OS. */
+  /** The host already has Cluster-OS. */
   | { readonly action: "keep"; readonly disk: InspectedDisk }
   | { readonly action: "stop"; readonly problem: string; readonly advice: string };
 
@@ -50,7 +50,7 @@ export function chooseDisk(all: readonly InspectedDisk[], rule: DiskRule, reinst
       "Add a blank disk, or set install.erase to ask in cluster-os.yaml.",
     );
   }
-  // A reinstallation always needs the keyboard. Otherwise a machine that keeps booting that entry would never stop.
+  // A reinstallation always needs the keyboard. Otherwise a host that keeps booting that entry would never stop.
   if (reinstall) return { action: "ask", disks: previous.length > 0 ? previous : usable };
   if (rule.erase === "always") return { action: "countdown", disk: previous[0] ?? first };
   return { action: "ask", disks: usable };

@@ -1,4 +1,4 @@
-/** A problem that ends an attempt to install. The message says what failed, and `advice` says what to do. */
+/** A problem that ends an attempt to install. The message describes the failure, and `advice` the remedy. */
 export class InstallError extends Error {
   override readonly name = "InstallError";
   readonly advice: readonly string[];

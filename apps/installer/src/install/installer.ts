@@ -30,7 +30,7 @@ export interface InstallerOptions {
   readonly bootLoader: BootLoader;
 }
 
-/** Runs attempts until one succeeds or the user gives up. Returns what the machine does next. */
+/** Runs attempts until one succeeds or the user gives up. Returns what the host does next. */
 export async function runInstaller(options: InstallerOptions): Promise<"reboot" | "poweroff"> {
   for (;;) {
     if ((await new Attempt(options).run()) === "installed") {
@@ -64,7 +64,7 @@ class Attempt {
     this.#screen = {
       show: (line) => options.screen.show(record(line)),
       log: (line) => options.screen.log(record(line)),
-      // The machine may be switched off at any prompt, so the log is saved first. Answers are not logged.
+      // The host may be switched off at any prompt, so the log is saved first. Answers are not logged.
       ask: async (prompt, timeoutMs) => {
         record(prompt);
         await this.#saveLog();

@@ -1,4 +1,4 @@
-/** cluster-os-install: installs Cluster-OS from the stick or the ISO that this machine was started from. */
+/** cluster-os-install: installs Cluster-OS from the stick or the ISO that this host was started from. */
 import { readFile, writeFile } from "node:fs/promises";
 import { tryRun } from "@cluster-os/disks";
 import { grub } from "./drivers/boot-loader.ts";

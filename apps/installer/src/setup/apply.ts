@@ -78,7 +78,7 @@ async function writeAddresses(root: string, { staticAddresses = [] }: ClusterCon
 }
 
 /**
- * iwd adds derived keys to a network's file. A copy of the file as it was written tells whether the setting has changed, and
+ * iwd adds derived keys to a network's file. A copy of the file as it was written shows whether the setting has changed, and
  * which of iwd's networks came from the config file.
  */
 async function writeWifi(root: string, wifi: ConfigWifi | undefined): Promise<boolean> {

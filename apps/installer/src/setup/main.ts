@@ -11,7 +11,7 @@ const EXIT_INVALID_CONFIG = 78; // EX_CONFIG of sysexits.h
 const { root } = readArguments({ options: { root: { type: "string", default: "/" } } }).values;
 
 async function reload(unit: string): Promise<void> {
-  // The services of this machine do not read another root.
+  // The services of this host do not read another root.
   if (root !== "/") return;
   // At boot the services are ordered after this program, so waiting for them would never end.
   await promisify(execFile)("systemctl", ["--no-block", "try-reload-or-restart", unit]);

@@ -1,4 +1,4 @@
-/** A machine made of loop devices. The installer sees only the devices that were added here. */
+/** A host made of loop devices. The installer sees only the devices that were added here. */
 import { execFileSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import * as fs from "node:fs";

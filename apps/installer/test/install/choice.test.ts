@@ -146,7 +146,7 @@ describe("choosing a disk", () => {
       { ...never, reinstall: true },
       /install.erase is never/,
     ],
-    ["reinstalling on a blank machine", [disk("sda", "blank")], { reinstall: true }, "install sda"],
+    ["reinstalling on a blank host", [disk("sda", "blank")], { reinstall: true }, "install sda"],
     [
       "reinstalling on another disk",
       [disk("sda", "installed"), disk("sdb", "blank")],

@@ -71,7 +71,7 @@ describe("the installer on loop devices", function () {
   }
 
   describe("settings", () => {
-    it("creates one join key for all machines, and keeps secrets out of the screen and the logs", async () => {
+    it("creates one join key for all hosts, and keeps secrets out of the screen and the logs", async () => {
       const text = "# Grüße\r\nwifi:\r\n  ssid: lab\r\n  password: correct-horse\r\n";
       const stick = bench.stick(Buffer.from(`\uFEFF${text}`, "utf16le"));
       const first = bench.disk(20 * GB);

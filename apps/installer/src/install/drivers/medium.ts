@@ -7,7 +7,7 @@ import { InstallError } from "../error.ts";
 export const SETTINGS_FILE = "cluster-os.yaml";
 const SETTINGS_LABEL = "CLUSTER-OS";
 
-/** The stick or the ISO that the machine was started from. */
+/** The stick or the ISO that the host was started from. */
 export interface Medium {
   /** The devices that hold the installer or its settings. */
   readonly devices: readonly string[];
@@ -23,7 +23,7 @@ export async function findMedium(
   scope: DeviceScope,
 ): Promise<Medium> {
   const own = await devicesOf(mediumDirectory);
-  // A stick uses only its own settings, so that a second stick cannot put the machine into another cluster.
+  // A stick uses only its own settings, so that a second stick cannot put the host into another cluster.
   let volumes = await settingsVolumes(own);
   // Only the ISO has the settings next to /live. A volume on another device takes precedence over them.
   const isIso = volumes.length === 0 && existsSync(join(mediumDirectory, SETTINGS_FILE));

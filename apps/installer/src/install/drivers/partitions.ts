@@ -100,7 +100,7 @@ export async function formatRoot(disk: Disk, layout: Layout, workDirectory: stri
   return uuid;
 }
 
-/** From here on, only the files on the root file system tell whether the installation is finished. */
+/** From here on, only the files on the root file system show whether the installation is finished. */
 export async function removeClaim(disk: Disk): Promise<void> {
   await using file = await open(disk.path, "r+");
   const code = Buffer.alloc(CLAIM.length);
