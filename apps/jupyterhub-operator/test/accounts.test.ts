@@ -121,9 +121,9 @@ describe("the accounts service, as two replicas on an API server in memory", fun
       [{ name: "ada", password: "secret".repeat(5000) }, 413],
       [{ name: "Secret\n", password: "x" }, 401],
     ] as const) {
-      const answer = await call("POST /login", body);
-      expect(answer.status).to.equal(status);
-      expect(answer.text + log.join()).not.to.match(/secret/i);
+      const response = await call("POST /login", body);
+      expect(response.status).to.equal(status);
+      expect(response.text + log.join()).not.to.match(/secret/i);
     }
   });
 
@@ -332,8 +332,8 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     expect(JSON.parse((await call("POST /users/ada/slurm-token")).text)).to.include({
       token: signToken({ user: "ada", issuedAt, expiresAt: issuedAt + 600 }, jwt),
     });
-    for (const [name, refusal] of Object.entries({ root: 404, bob: 404, slurm: 409, debian: 409 }))
-      expect(await statusOf(`POST /users/${name}/slurm-token`), name).to.equal(refusal);
+    for (const [name, expected] of Object.entries({ root: 404, bob: 404, slurm: 409, debian: 409 }))
+      expect(await statusOf(`POST /users/${name}/slurm-token`), name).to.equal(expected);
   });
 
   it("serves the CA's certificate without its key", async () => {

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { ACCOUNTS_AUDIENCE, JUPYTERHUB_HUB_USER } from "@cluster-os/api";
 import type { KubeClient } from "@cluster-os/kube";
 import type { Clock, Instant } from "@cluster-os/std";
-import { Refusal } from "./refusal.ts";
+import { Rejection } from "./rejection.ts";
 
 /** How long an accepted token is not reviewed again. */
 const TRUST_MS = 60_000;
@@ -29,7 +29,7 @@ export class CallerCheck {
   async require(authorization: string | undefined): Promise<void> {
     const token = /^Bearer (\S+)$/i.exec(authorization ?? "")?.[1];
     if (token === undefined || !(await this.#isHub(token)))
-      throw new Refusal(
+      throw new Rejection(
         403,
         `The accounts service answers only ${JUPYTERHUB_HUB_USER}, with a token for the audience ${ACCOUNTS_AUDIENCE}.`,
       );

@@ -15,7 +15,7 @@ import {
 import type { Clock, Logger } from "@cluster-os/std";
 import type { Credentials } from "./credentials.ts";
 import { admit, Buckets, LoginLimits, SECRET_RATE } from "./limits.ts";
-import { Refusal, tooManyAttempts } from "./refusal.ts";
+import { Rejection, tooManyAttempts } from "./rejection.ts";
 import type { AccountStore } from "./store.ts";
 
 /** Compared when there is no hash, so that the response time does not reveal which users exist. */
@@ -35,7 +35,7 @@ export interface AccountsContext {
 
 export function checkNewPassword(password: string): void {
   const problem = userPasswordProblem(password);
-  if (problem !== undefined) throw new Refusal(400, `The password ${problem}.`);
+  if (problem !== undefined) throw new Rejection(400, `The password ${problem}.`);
 }
 
 /** Checks passwords, changes them, and sets them through one-time links. */
@@ -54,7 +54,7 @@ export class Passwords {
   async login(name: string, password: string, client: string): Promise<Credentials> {
     const { clock, logger } = this.#context;
     if (!AccountName.safeParse(name).success || Buffer.byteLength(password) > MAX_PASSWORD_BYTES)
-      throw new Refusal(401, WRONG_PASSWORD);
+      throw new Rejection(401, WRONG_PASSWORD);
     if (this.#pendingLogins >= MAX_PENDING_LOGINS) throw tooManyAttempts(5000);
     const admission = this.#loginLimits.admit(name, client, clock.now());
     if ("waitMs" in admission) throw tooManyAttempts(admission.waitMs);
@@ -68,7 +68,7 @@ export class Passwords {
     if (!user || passwordHash === undefined) {
       // An unknown name may be a password that was typed into the wrong field.
       logger.warn("refused a login", { client, ...(user && { user: name }) });
-      throw new Refusal(401, WRONG_PASSWORD);
+      throw new Rejection(401, WRONG_PASSWORD);
     }
     admission.refund();
     this.#loginLimits.remember(name, client);
@@ -88,7 +88,7 @@ export class Passwords {
     const isChanged = await store.update(USER_PASSWORDS_SECRET, (data) =>
       data?.[name] === btoa(old ?? "") ? { ...data, [name]: btoa(passwordHash) } : undefined,
     );
-    if (!isChanged) throw new Refusal(401, WRONG_PASSWORD);
+    if (!isChanged) throw new Rejection(401, WRONG_PASSWORD);
     logger.info("changed a password", { user: name, client });
     return { user, passwordHash };
   }
@@ -101,14 +101,14 @@ export class Passwords {
     const digest = linkDigest(token);
     const links = readPasswordLinks((await store.secret(PASSWORD_LINKS_SECRET))?.data, clock.wallTime());
     const found = [...links].find(([, link]) => link.digest === digest);
-    if (!found) throw new Refusal(401, WRONG_LINK);
+    if (!found) throw new Rejection(401, WRONG_LINK);
     const [name, link] = found;
     admission.refund();
     const user = await store.enabledUser(name);
-    if (!user) throw new Refusal(409, `The user ${name} is disabled, removed or still being created.`);
-    if (user.metadata.uid !== link.objectUid) throw new Refusal(401, WRONG_LINK);
+    if (!user) throw new Rejection(409, `The user ${name} is disabled, removed or still being created.`);
+    if (user.metadata.uid !== link.objectUid) throw new Rejection(401, WRONG_LINK);
     const passwordHash = await hash(password, PASSWORD_COST);
-    if (!(await this.#swapLink(name, link, undefined))) throw new Refusal(401, WRONG_LINK);
+    if (!(await this.#swapLink(name, link, undefined))) throw new Rejection(401, WRONG_LINK);
     try {
       await store.setPasswordHash(name, passwordHash);
     } catch (error) {

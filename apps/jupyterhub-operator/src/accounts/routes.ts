@@ -3,7 +3,7 @@ import { FRONT_DOOR_CA_SECRET, userNameOf, type ClusterUserObject } from "@clust
 import { AddressClaim, clientOf } from "./client-address.ts";
 import { stampOf, type Credentials } from "./credentials.ts";
 import { Passwords, type AccountsContext } from "./passwords.ts";
-import { Refusal } from "./refusal.ts";
+import { Rejection } from "./rejection.ts";
 import type { Router } from "./server.ts";
 import type { Setup } from "./setup.ts";
 import { issueSlurmToken } from "./slurm-token.ts";
@@ -22,7 +22,7 @@ export function accountsRouter(context: AccountsContext, setup: Setup): Router {
   const passwords = new Passwords(context);
   const requireUser = async (name: string): Promise<ClusterUserObject> => {
     const user = await store.enabledUser(name);
-    if (!user) throw new Refusal(404, "There is no such user, or the user is disabled.");
+    if (!user) throw new Rejection(404, "There is no such user, or the user is disabled.");
     return user;
   };
   const currentAccount = async (user: ClusterUserObject): Promise<object> =>
@@ -67,11 +67,11 @@ export function accountsRouter(context: AccountsContext, setup: Setup): Router {
         return issueSlurmToken(context, await requireUser(name));
       case "GET /v1/ca.crt": {
         const certificate = (await store.secret(FRONT_DOOR_CA_SECRET))?.data?.["tls.crt"];
-        if (!certificate) throw new Refusal(404, "The cluster has no certificate authority.");
+        if (!certificate) throw new Rejection(404, "The cluster has no certificate authority.");
         return Buffer.from(certificate, "base64").toString("utf8");
       }
       default:
-        throw new Refusal(404, "The accounts service has no such route.");
+        throw new Rejection(404, "The accounts service has no such route.");
     }
   };
 }
@@ -90,5 +90,5 @@ function parse<T>(schema: z.ZodType<T>, body: unknown): T {
   const result = schema.safeParse(body);
   if (result.success) return result.data;
   const field = result.error.issues[0]?.path.join(".");
-  throw new Refusal(400, field ? `The field ${field} must be text.` : "The request must be a JSON object.");
+  throw new Rejection(400, field ? `The field ${field} must be text.` : "The request must be a JSON object.");
 }

@@ -2,7 +2,7 @@
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { describeError, type Logger } from "@cluster-os/std";
 import type { CallerCheck } from "./caller.ts";
-import { Refusal } from "./refusal.ts";
+import { Rejection } from "./rejection.ts";
 
 const MAX_BODY_BYTES = 8192;
 /** Holds the largest file that the key reader accepts, in base64. */
@@ -22,10 +22,10 @@ export function createAccountsServer(
     const maxBytes = path.endsWith("/ssh-keys") ? MAX_KEYS_BODY_BYTES : MAX_BODY_BYTES;
     return router(`${request.method ?? ""} ${path}`, await readJson(request, maxBytes));
   };
-  const refusalOf = (error: unknown): Refusal => {
-    if (error instanceof Refusal) return error;
+  const rejectionOf = (error: unknown): Rejection => {
+    if (error instanceof Rejection) return error;
     logger.warn("cannot respond to the hub", { error: describeError(error) });
-    return new Refusal(503, "The cluster's accounts cannot be reached right now. Try again in a minute.");
+    return new Rejection(503, "The cluster's accounts cannot be reached right now. Try again in a minute.");
   };
   return createServer({ requestTimeout: 15_000, headersTimeout: 10_000 }, (request, response) => {
     const send = (status: number, body: object | string): void => {
@@ -40,7 +40,7 @@ export function createAccountsServer(
     handle(request).then(
       (body) => send(200, body),
       (error: unknown) => {
-        const { status, message, retryAfterS } = refusalOf(error);
+        const { status, message, retryAfterS } = rejectionOf(error);
         if (retryAfterS !== undefined) response.setHeader("retry-after", retryAfterS);
         send(status, { message });
       },
@@ -52,11 +52,11 @@ async function readJson(request: IncomingMessage, maxBytes: number): Promise<unk
   let bytes = Buffer.alloc(0);
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     bytes = Buffer.concat([bytes, chunk]);
-    if (bytes.length > maxBytes) throw new Refusal(413, `The request is larger than ${maxBytes} bytes.`);
+    if (bytes.length > maxBytes) throw new Rejection(413, `The request is larger than ${maxBytes} bytes.`);
   }
   try {
     return bytes.length === 0 ? undefined : JSON.parse(bytes.toString("utf8"));
   } catch {
-    throw new Refusal(400, "The request is not valid JSON.");
+    throw new Rejection(400, "The request is not valid JSON.");
   }
 }

@@ -16,7 +16,7 @@ import {
 import { systemRng, waitFor } from "@cluster-os/std/drivers";
 import { admit, Buckets, SECRET_RATE } from "./limits.ts";
 import { checkNewPassword, type AccountsContext } from "./passwords.ts";
-import { Refusal, tooManyAttempts } from "./refusal.ts";
+import { Rejection, tooManyAttempts } from "./rejection.ts";
 
 const UID_WAIT_MS = 25_000;
 const WRONG_CODE =
@@ -76,20 +76,20 @@ export class Setup {
     if ("waitMs" in admission) throw tooManyAttempts(admission.waitMs);
     const [secret, users] = await Promise.all([store.secret(SETUP_CODE_SECRET), store.users()]);
     if (users.some(isAdministrator))
-      throw new Refusal(409, "The cluster already has an administrator. Log in instead.");
+      throw new Rejection(409, "The cluster already has an administrator. Log in instead.");
     const code = readSetupCode(secret);
     if (code === undefined)
-      throw new Refusal(401, "There is no valid setup code. Run as root: cluster-os user setup-code");
+      throw new Rejection(401, "There is no valid setup code. Run as root: cluster-os user setup-code");
     if (!isSameCode(request.code, code)) {
       logger.warn("refused a setup code", { client });
-      throw new Refusal(401, WRONG_CODE);
+      throw new Rejection(401, WRONG_CODE);
     }
     admission.refund();
     if (users.some((user) => userNameOf(user) === name || user.metadata.name === wanted.metadata.name))
-      throw new Refusal(409, `The user ${name} already exists. Choose another name.`);
+      throw new Rejection(409, `The user ${name} already exists. Choose another name.`);
     const passwordHash = await hash(password, PASSWORD_COST);
     // Of all requests on all replicas, only one removes the code.
-    if (!(await this.#swap(code, undefined))) throw new Refusal(401, WRONG_CODE);
+    if (!(await this.#swap(code, undefined))) throw new Rejection(401, WRONG_CODE);
     try {
       await store.createUser(wanted);
     } catch (error) {
@@ -100,7 +100,7 @@ export class Setup {
     logger.info("created the first administrator", { user: name, client });
     await store.setPasswordHash(name, passwordHash).catch(() => {
       const message = `${name} was created, but the password could not be saved. Run as root: cluster-os user link ${name}`;
-      throw new Refusal(503, message);
+      throw new Rejection(503, message);
     });
     const waiting = {
       what: "the UID",
@@ -108,7 +108,7 @@ export class Setup {
       everyMs: store.timeouts.ms(250),
     };
     return waitFor(() => store.enabledUser(name), waiting).catch(() => {
-      throw new Refusal(503, `${name} was created, but has no account yet. Log in in a minute.`);
+      throw new Rejection(503, `${name} was created, but has no account yet. Log in in a minute.`);
     });
   }
 
@@ -124,6 +124,7 @@ export class Setup {
 function administratorOf({ name, fullName }: SetupRequest): ClusterUserObject {
   const spec = ClusterUserSpecSchema.safeParse({ admin: true, ...(fullName ? { fullName } : {}) });
   const issue = (UserName.safeParse(name).error ?? spec.error)?.issues.at(-1);
-  if (issue || !spec.data) throw new Refusal(400, `Cannot create the user: ${issue?.message ?? "invalid"}.`);
+  if (issue || !spec.data)
+    throw new Rejection(400, `Cannot create the user: ${issue?.message ?? "invalid"}.`);
   return clusterUserObject(name, spec.data);
 }

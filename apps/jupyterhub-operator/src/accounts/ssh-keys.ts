@@ -6,7 +6,7 @@ import {
   readPublicKeys,
   type ClusterUserObject,
 } from "@cluster-os/api";
-import { Refusal } from "./refusal.ts";
+import { Rejection } from "./rejection.ts";
 
 export interface KeyView {
   readonly type: string;
@@ -31,17 +31,20 @@ export function keyView(line: string): KeyView {
 /** The user's keys after the change. A key that is added again gets the new comment. */
 export function changedKeys(user: ClusterUserObject, { add, remove }: KeyChange): readonly string[] {
   if (isFromSlurmCluster(user))
-    throw new Refusal(409, "Your keys are listed in the SlurmCluster. Ask an administrator to change them.");
+    throw new Rejection(
+      409,
+      "Your keys are listed in the SlurmCluster. Ask an administrator to change them.",
+    );
   if (add.length + remove.length === 0)
-    throw new Refusal(400, "Nothing was changed. Paste a key, choose a file, or select a key to remove.");
+    throw new Rejection(400, "Nothing was changed. Paste a key, choose a file, or select a key to remove.");
   const added = add.flatMap((content) => {
     const { keys, problem } = readPublicKeys(Buffer.from(content, "base64"));
-    if (!keys) throw new Refusal(400, `Nothing was changed: ${problem}`);
+    if (!keys) throw new Rejection(400, `Nothing was changed: ${problem}`);
     return keys;
   });
   const kept = (user.spec?.sshKeys ?? []).filter((line) => !remove.includes(keyView(line).fingerprint));
   const keys = [...new Map([...kept, ...added].map((line) => [keyView(line).fingerprint, line])).values()];
   if (!ClusterUserSpecSchema.safeParse({ sshKeys: keys }).success)
-    throw new Refusal(400, `${keys.length} keys are too many. Remove those that you no longer use.`);
+    throw new Rejection(400, `${keys.length} keys are too many. Remove those that you no longer use.`);
   return keys;
 }

@@ -13,7 +13,7 @@ import {
 } from "@cluster-os/api";
 import { resourceOfDefinition, RESOURCES, when, type KubeClient, type Secret } from "@cluster-os/kube";
 import type { Timeouts } from "@cluster-os/std";
-import { Refusal } from "./refusal.ts";
+import { Rejection } from "./rejection.ts";
 
 const USERS = resourceOfDefinition<ClusterUserObject>(ClusterUser);
 const NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
@@ -50,7 +50,7 @@ export class AccountStore {
     const patch = { metadata: { resourceVersion: metadata.resourceVersion }, spec: { sshKeys } };
     const write = this.#client.patch(USERS, metadata, patch, this.#call);
     if (!(await write.catch(when(({ isConflict }) => isConflict, undefined))))
-      throw new Refusal(409, "Your account was changed at the same time. Try again.");
+      throw new Rejection(409, "Your account was changed at the same time. Try again.");
   }
 
   async nodes(): Promise<readonly ClusterNodeObject[]> {
@@ -83,7 +83,7 @@ export class AccountStore {
           );
       if (await write.catch(when(({ isConflict }) => isConflict, undefined))) return true;
     }
-    throw new Refusal(503, "The accounts are being changed by someone else. Try again.");
+    throw new Rejection(503, "The accounts are being changed by someone else. Try again.");
   }
 
   async passwordHash(name: string): Promise<string | undefined> {

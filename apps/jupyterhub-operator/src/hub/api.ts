@@ -67,7 +67,7 @@ export class HubApi {
     }
   }
 
-  /** Asks the hub to stop a server. It may reject this while the server starts, so callers repeat this. */
+  /** Requests that the hub stop a server. It may reject this while the server starts, so callers repeat this. */
   async stop(server: Server, signal: AbortSignal): Promise<void> {
     const body = server.name === "" ? {} : { remove: true };
     await this.#call("DELETE", pathOf(server), signal, { body, tolerate: [400, 404] });

@@ -52,7 +52,7 @@ async function reconcile(
   const trying =
     step.failures > 0 ? hub : await write(hub, finding(type, "Unknown", "Trying", `Starting the ${what}.`));
   await api.stopTrials(signal);
-  // Other errors mean that the hub went away, which says nothing about the spawner.
+  // Other errors mean that the hub went away, which reveals nothing about the spawner.
   const problem = await api.startTrial(user, profile, signal).then(
     () => undefined,
     (error: unknown) => {

@@ -10,7 +10,7 @@ export interface FrontDoorReport {
 }
 
 export interface FrontDoorReporter {
-  /** Undefined before the first round, and while there is no JupyterHub. */
+  /** Undefined before the first pass, and while there is no JupyterHub. */
   readonly report: FrontDoorReport | undefined;
   onChange(listener: () => void): void;
 }

@@ -44,7 +44,7 @@ describe("the front door's controller on an API server in memory", function () {
   let reconciler: FrontDoorReconciler;
 
   const secret = (name: string) => fake.world.at("secrets").get(`cluster-os/${name}`) as Secret | undefined;
-  async function round() {
+  async function reconcile() {
     await reconciler.reconcile(new AbortController().signal);
     return parseSecretJson(FrontDoorSpec, secret(FRONT_DOOR_SECRET)?.data?.[FRONT_DOOR_KEY]);
   }
@@ -68,10 +68,10 @@ describe("the front door's controller on an API server in memory", function () {
   });
 
   it("publishes once, and adds the proxy when it exists", async () => {
-    const first = await round();
+    const first = await reconcile();
     expect(first?.addressKey).to.have.length(44);
     const written = secret(FRONT_DOOR_SECRET);
-    await round();
+    await reconcile();
     expect(secret(FRONT_DOOR_SECRET)).to.deep.equal(written);
     const metadata = { name: "proxy-public", namespace: "jupyterhub" };
     await client.create(RESOURCES.service, {
@@ -80,16 +80,16 @@ describe("the front door's controller on an API server in memory", function () {
       metadata,
       spec: { clusterIP: "10.96.0.9" },
     });
-    expect(await round()).to.deep.equal({ ...first, backend: { address: "10.96.0.9", port: 80 } });
+    expect(await reconcile()).to.deep.equal({ ...first, backend: { address: "10.96.0.9", port: 80 } });
     expect(reconciler.report?.conditions[1]?.message).to.equal(
       "2 of 2 nodes serve port 443. n-1 announces cluster-os.local",
     );
   });
 
   it("follows a new address with the same CA, and leaves public addresses out", async () => {
-    const before = (await round())!.cluster!;
+    const before = (await reconcile())!.cluster!;
     nodes = [node(1, { lan: "10.0.0.5" })];
-    const after = (await round())!.cluster!;
+    const after = (await reconcile())!.cluster!;
     expect(after.ca).to.equal(before.ca);
     expect(new X509Certificate(after.certificate).subjectAltName).to.match(
       /127\.0\.0\.1, IP Address:10\.0\.0\.5$/,
@@ -102,7 +102,7 @@ describe("the front door's controller on an API server in memory", function () {
       node(2, { frontDoor: "PortInUse", message: "taken" }),
       ...[8, 7, 6, 5, 4, 3].map((index) => node(index)),
     ];
-    expect((await round())?.announcers.map(({ name }) => name)).to.deep.equal([
+    expect((await reconcile())?.announcers.map(({ name }) => name)).to.deep.equal([
       "n-3",
       "n-4",
       "n-5",
@@ -111,17 +111,17 @@ describe("the front door's controller on an API server in memory", function () {
     ]);
     expect(reconciler.report?.conditions[1]).to.include({ status: "True", reason: "Degraded" });
     nodes = nodes.slice(0, 2);
-    await round();
+    await reconcile();
     expect(reconciler.report?.conditions[1]).to.include({ status: "False", reason: "NoNodeServing" });
     expect(reconciler.report?.conditions[1]?.message).to.include("n-2: taken");
   });
 
   it("closes the front doors without a JupyterHub, and keeps the CA for the next one", async () => {
-    const ca = (await round())?.cluster?.ca;
+    const ca = (await reconcile())?.cluster?.ca;
     hub = undefined;
-    expect(await round()).to.equal(undefined);
+    expect(await reconcile()).to.equal(undefined);
     expect(secret(FRONT_DOOR_CA_SECRET)?.immutable).to.equal(true);
     hub = HUB;
-    expect((await round())?.cluster?.ca).to.equal(ca);
+    expect((await reconcile())?.cluster?.ca).to.equal(ca);
   });
 });

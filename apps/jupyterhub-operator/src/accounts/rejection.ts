@@ -1,6 +1,6 @@
 /** An HTTP error whose message is shown to the user in the browser. */
-export class Refusal extends Error {
-  override readonly name = "Refusal";
+export class Rejection extends Error {
+  override readonly name = "Rejection";
   readonly status: number;
   readonly retryAfterS: number | undefined;
 
@@ -11,7 +11,7 @@ export class Refusal extends Error {
   }
 }
 
-export function tooManyAttempts(waitMs: number): Refusal {
+export function tooManyAttempts(waitMs: number): Rejection {
   const seconds = Math.ceil(waitMs / 1000);
-  return new Refusal(429, `Too many attempts. Try again in ${seconds} s.`, seconds);
+  return new Rejection(429, `Too many attempts. Try again in ${seconds} s.`, seconds);
 }
