@@ -71,14 +71,14 @@ export class Access implements Disposable {
     await Promise.race([this.#opened.promise, aborted]);
   }
 
-  /** Runs `act` with the API. */
-  async use<T>(act: (kube: AgentKube) => Promise<T>): Promise<T> {
+  /** Runs `action` with the API. */
+  async use<T>(action: (kube: AgentKube) => Promise<T>): Promise<T> {
     const kube = this.#kube;
     invariant(kube, "the API client was used before it was opened");
     try {
-      return await act(kube);
+      return await action(kube);
     } catch (error) {
-      // Another round may have replaced the rejected certificate already.
+      // Another pass may have replaced the rejected certificate already.
       if (error instanceof KubeError && error.isUnauthorized && this.#kube === kube) {
         this.#renewAt = 0;
         this.#rejections.notify();
@@ -92,13 +92,13 @@ export class Access implements Disposable {
   }
 
   async #renew(signal: AbortSignal): Promise<AgentKube> {
-    const { nodeName, issueCertificate: askForCertificate, openKube, clock, rng, logger } = this.#options;
+    const { nodeName, issueCertificate, openKube, clock, rng, logger } = this.#options;
     const name = await nodeName(signal);
     const { keyPem, csrPem } = requestCertificate({
       commonName: agentUser(name),
       organizations: [AGENTS_GROUP],
     });
-    const response = await askForCertificate(csrPem, signal);
+    const response = await issueCertificate(csrPem, signal);
     checkCertificate(response.certificatePem, name, keyPem);
     const validity = { receivedAt: clock.wallTime(), expiresAt: response.expiresAt };
     const renewInMs = renewalDelayMs(validity, rng);

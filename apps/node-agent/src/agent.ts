@@ -100,7 +100,7 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
     readinessChanged: roles.readinessChanged,
     watch: (resource, name) => watches.watch(resource, name),
     watchAll: (resource) => watches.watchAll(resource),
-    useClient: (act) => access.use((kube) => act(kube.client)),
+    useClient: (action) => access.use((kube) => action(kube.client)),
     clock,
     rng,
     logger,

@@ -176,7 +176,7 @@ describe("node-agent on a real API server", function () {
   it("writes nothing while nothing changes, not even when it is restarted", async () => {
     agent = startAgent(bootstrap.path);
     const { metadata } = await reported("a report", isComplete);
-    // Handshake times and counters keep changing for thirty rounds, as they do in a real mesh.
+    // Handshake times and counters keep changing for thirty passes, as they do in a real mesh.
     for (let round = 0; round < 6; round += 1) {
       setStatus({});
       await delay(500);
@@ -344,7 +344,7 @@ describe("node-agent on a real API server", function () {
       expect([...seen]).to.deep.equal(["1"]);
       await write("2");
       await until("the second value", () => value() === "2");
-      await until("the denial", () => watches[1]?.isRefused);
+      await until("the denial", () => watches[1]?.isDenied);
       expect(watches.map(({ hasSynced }) => hasSynced)).to.deep.equal([true, false]);
     });
 

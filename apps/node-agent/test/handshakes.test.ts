@@ -18,7 +18,7 @@ class Fixture {
     const peers = [{ ...peer, ...(lastHandshakeMs !== undefined && { lastHandshakeMs }) }];
     const mesh = { interface: "cos0", implementation: "kernel" as const, peers };
     const corrected = this.handshakes.correct(mesh, at * SECOND, wallTimeMs);
-    this.isUnreachable = meshReach(corrected, wallTimeMs).silent.length > 0;
+    this.isUnreachable = meshReach(corrected, wallTimeMs).unreachable.length > 0;
     this.report = meshReport(corrected, wallTimeMs);
     return corrected;
   }

@@ -65,7 +65,7 @@ describe("an agent with every role", function () {
   this.timeout(120_000);
   const stopping = new AbortController();
   const resources = new AsyncDisposableStack();
-  /** The period that each loop's last round returned. */
+  /** The period that each loop's last pass returned. */
   const periods = new Map<string, number>();
   const count = { rounds: 0, processes: 0 };
   const hostEvents = new Notifier();
@@ -258,7 +258,7 @@ describe("an agent with every role", function () {
     await soon("its report", () => status()?.slurm?.view !== undefined);
   });
 
-  it("makes few rounds, requests and process starts while only the controller's Lease changes", async () => {
+  it("makes few passes, requests and process starts while only the controller's Lease changes", async () => {
     const renew = (): unknown =>
       api.world.mergePatch("leases", `${NAMESPACE}/${slurmLeaseName(SLURM_CLUSTER_NAME)}`, {
         spec: { renewTime: microTime(Date.now()) },

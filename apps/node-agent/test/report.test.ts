@@ -76,7 +76,7 @@ describe("mesh report", () => {
       ),
     ).to.deep.equal({
       expected: 2,
-      silent: ["n-b"],
+      unreachable: ["n-b"],
     });
   });
 });
@@ -89,18 +89,26 @@ describe("MeshConnected", () => {
     readonly expected: string;
   }[] = [
     { name: "no interface", reach: undefined, expected: "Unknown MeshUnknown" },
-    { name: "alone", reach: { expected: 0, silent: [] }, expected: "True NoPeers" },
-    { name: "all reachable", reach: { expected: 4, silent: [] }, expected: "True AllPeersConnected" },
+    { name: "alone", reach: { expected: 0, unreachable: [] }, expected: "True NoPeers" },
+    { name: "all reachable", reach: { expected: 4, unreachable: [] }, expected: "True AllPeersConnected" },
     {
       name: "one of four unreachable",
-      reach: { expected: 4, silent: names(1) },
+      reach: { expected: 4, unreachable: names(1) },
       expected: "True SomePeersSilent",
     },
-    { name: "half unreachable", reach: { expected: 4, silent: names(2) }, expected: "True SomePeersSilent" },
-    { name: "most unreachable", reach: { expected: 4, silent: names(3) }, expected: "False MostPeersSilent" },
+    {
+      name: "half unreachable",
+      reach: { expected: 4, unreachable: names(2) },
+      expected: "True SomePeersSilent",
+    },
+    {
+      name: "most unreachable",
+      reach: { expected: 4, unreachable: names(3) },
+      expected: "False MostPeersSilent",
+    },
     {
       name: "the only peer unreachable",
-      reach: { expected: 1, silent: names(1) },
+      reach: { expected: 1, unreachable: names(1) },
       expected: "False MostPeersSilent",
     },
   ];
@@ -112,7 +120,7 @@ describe("MeshConnected", () => {
   }
 
   it("names at most five", () => {
-    expect(meshCondition({ expected: 9, silent: names(7) }).message)
+    expect(meshCondition({ expected: 9, unreachable: names(7) }).message)
       .to.contain("n-4 and 2 more")
       .and.not.contain("n-5");
   });

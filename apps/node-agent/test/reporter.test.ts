@@ -142,7 +142,7 @@ describe("reporter", () => {
     expect(kube.status?.environments).to.deep.equal(environments);
   });
 
-  it("shows the condition Ready in the round after it is set", async () => {
+  it("shows the condition Ready in the pass after it is set", async () => {
     const shown: unknown[] = [];
     reporter = start({ showReady: async (ready?: { status: string }) => shown.push(ready?.status) });
     await rounds(1);
@@ -170,7 +170,7 @@ describe("reporter", () => {
     { what: "has no source", tracking: { source: undefined, isOwnClock: false, stratum: 0, offsetMs: 0 } },
   ]) {
     it(`reports a chrony that ${what} in two queries, but not one that restarts`, async () => {
-      // Seven rounds include one query.
+      // Seven passes include one query.
       await rounds(7);
       chrony = { ...CLOCK, tracking };
       await rounds(7);
@@ -183,7 +183,7 @@ describe("reporter", () => {
     });
   }
 
-  it("does not query bootstrap or the kubelet in a round between two polls", async () => {
+  it("does not query bootstrap or the kubelet in a pass between two polls", async () => {
     let polls = 0;
     reporter = start({ isKubeletHealthy: async () => ++polls > 0 });
     await reporter.round(kube, signal);

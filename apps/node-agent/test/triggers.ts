@@ -1,4 +1,4 @@
 import type { Trigger } from "@cluster-os/reconcile";
 
-/** For tests that run the rounds themselves. */
+/** For tests that run the passes themselves. */
 export const NEVER: Trigger = () => new DisposableStack();

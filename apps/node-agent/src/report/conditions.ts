@@ -15,7 +15,7 @@ export function meshCondition(reach: MeshReach | undefined): EvaluatedCondition 
   const type = "MeshConnected";
   if (!reach)
     return { type, status: "Unknown", reason: "MeshUnknown", message: "bootstrap reports no mesh interface" };
-  const { expected, silent: unreachable } = reach;
+  const { expected, unreachable } = reach;
   if (expected === 0) return { type, status: "True", reason: "NoPeers", message: "no other node is alive" };
   if (unreachable.length === 0) {
     return { type, status: "True", reason: "AllPeersConnected", message: "all live peers are connected" };

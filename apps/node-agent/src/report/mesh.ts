@@ -11,7 +11,7 @@ export interface MeshReach {
   /** The number of live members that it should reach. */
   readonly expected: number;
   /** The sorted names of the unreachable ones. */
-  readonly silent: readonly string[];
+  readonly unreachable: readonly string[];
 }
 
 /**
@@ -48,7 +48,7 @@ export function meshReport(mesh: MeshStatus, wallTimeMs: number): MeshReport {
 export function meshReach(mesh: MeshStatus, wallTimeMs: number): MeshReach {
   const live = mesh.peers.filter(({ isAlive }) => isAlive);
   const unreachable = live.filter(({ lastHandshakeMs }) => !isFresh(lastHandshakeMs, wallTimeMs));
-  return { expected: live.length, silent: unreachable.map(({ name }) => name).sort() };
+  return { expected: live.length, unreachable: unreachable.map(({ name }) => name).sort() };
 }
 
 function isFresh(lastHandshakeMs: number | undefined, wallTimeMs: number): boolean {

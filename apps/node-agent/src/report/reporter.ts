@@ -32,7 +32,7 @@ export interface ReporterOptions {
   readonly bootstrapStatus: (signal: AbortSignal) => Promise<NodeStatus>;
   /** The reports of the installed roles. */
   readonly roles: () => readonly RoleReport[];
-  /** How often bootstrap and the kubelet are queried, in milliseconds. Rounds in between reuse the results. */
+  /** How often bootstrap and the kubelet are queried, in milliseconds. Passes in between reuse the results. */
   readonly pollMs: number;
   /** How often the ClusterNode is read again, in milliseconds. */
   readonly rereadMs: number;
@@ -95,7 +95,7 @@ export class Reporter {
     return this.#bootstrap && selfOf(this.#bootstrap.status);
   }
 
-  /** Observes the node and updates its status. Returns the milliseconds from the start of this round to the next poll. */
+  /** Observes the node and updates its status. Returns the milliseconds from the start of this pass to the next poll. */
   async round(kube: ReporterKube, signal: AbortSignal): Promise<number> {
     const { clock, pollMs } = this.#options;
     const startedAt = clock.now();
@@ -133,7 +133,7 @@ export class Reporter {
     const { host, logger } = this.#options;
     if (!host.showReady) return;
     const ready = findCondition(status?.conditions, "Ready");
-    // A user may be watching the console, so the next round reads the ClusterNode again.
+    // A user may be watching the console, so the next pass reads the ClusterNode again.
     if (ready?.status !== "True") this.#node.forget();
     await host.showReady(ready).catch((error: unknown) => {
       logger.warn("cannot update the status screen", { error: describeError(error) });
@@ -143,7 +143,7 @@ export class Reporter {
   async #observe(stored: ObservedNode, signal: AbortSignal): Promise<ReportObserved> {
     const { host, clock } = this.#options;
     const now = clock.now();
-    // Some faults are reported only after two polls in a row, so a triggered round must not poll early. Timers are not exact.
+    // Some faults are reported only after two polls in a row, so a triggered pass must not poll early. Timers are not exact.
     if (!this.#poll || now - this.#poll.at >= 0.9 * this.#options.pollMs) {
       const isHealthy = await host.isKubeletHealthy(signal);
       if (isHealthy) this.#kubeletHealthyAt = now;

@@ -18,14 +18,14 @@ export type RoleCondition = Pick<Condition, "type" | "status" | "reason" | "mess
  * One feature's work on a node. All roles share the process that renews slurmctld's fencing deadline, so a role must not
  * block, and must not touch /home, /shared or any other path that can be a network mount.
  *
- * The status, the conditions and the readiness may change only in a round. They are compared after each round, and a change
+ * The status, the conditions and the readiness may change only in a pass. They are compared after each pass, and a change
  * triggers the loops that depend on them.
  */
 export interface NodeRole {
   readonly name: RoleName;
   /**
-   * Called once, when the API can be used. A loop that sets `everyMs` counts its periods from the start of a round, and retries a
-   * failed round within `everyMs`.
+   * Called once, when the API can be used. A loop that sets `everyMs` counts its periods from the start of a pass, and retries a
+   * failed pass within `everyMs`.
    */
   loops(): readonly LoopSpec[];
   /** Undefined until the role has observed the node: the status that was reported last stays. */
@@ -52,7 +52,7 @@ export interface Watched<T> {
   /** False until the API has responded once. Until then, a missing object does not mean that it was deleted. */
   readonly hasSynced: boolean;
   /** True if it never synced and the API returns Forbidden or NotFound: the cluster's RBAC or CRDs are older than this agent. */
-  readonly isRefused: boolean;
+  readonly isDenied: boolean;
   readonly value: T;
   /** Fires when any of the other fields may have changed. */
   readonly changed: Trigger;
@@ -64,8 +64,8 @@ export interface RoleApi {
   readonly watch: <T extends KubeObject>(resource: Resource<T>, name: string) => Watched<T | undefined>;
   /** Watches all objects of a resource. */
   readonly watchAll: <T extends KubeObject>(resource: Resource<T>) => Watched<readonly T[]>;
-  /** Runs `act` with the current connection. For use in loops and `stop`. */
-  readonly useClient: <T>(act: (client: KubeClient) => Promise<T>) => Promise<T>;
+  /** Runs `action` with the current connection. For use in loops and `stop`. */
+  readonly useClient: <T>(action: (client: KubeClient) => Promise<T>) => Promise<T>;
 }
 
 export interface RoleContext extends RoleApi {

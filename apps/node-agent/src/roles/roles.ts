@@ -13,8 +13,8 @@ export class Roles {
   readonly #roles: NodeRole[] = [];
   /** Roles that could not be opened. Their last report stays, because a missing one would mean "not installed". */
   readonly #failed: RoleName[] = [];
-  /** Each fires after every round of its role. */
-  readonly #rounds = new Map<NodeRole, Notifier>();
+  /** Each fires after every pass of its role. */
+  readonly #passes = new Map<NodeRole, Notifier>();
 
   /** Fires when {@link reports} changes. Subscribe after the roles have been opened. */
   readonly reportsChanged: Trigger = this.#changeOf((role) => [role.status(), role.conditions()]);
@@ -30,7 +30,7 @@ export class Roles {
       const role = await open(context);
       if (!role) return;
       this.#roles.push(role);
-      this.#rounds.set(role, new Notifier());
+      this.#passes.set(role, new Notifier());
     } catch (error) {
       this.#failed.push(name);
       this.#logError(name, "cannot start the role; restart cluster-os-node-agent to try again", error);
@@ -76,7 +76,7 @@ export class Roles {
       try {
         return await loop.round(signal);
       } finally {
-        this.#rounds.get(role)?.notify();
+        this.#passes.get(role)?.notify();
       }
     };
     const pacing = loop.everyMs === undefined ? "pause" : "interval";
@@ -85,7 +85,7 @@ export class Roles {
 
   #changeOf(select: (role: NodeRole) => unknown): Trigger {
     return (fire) => {
-      const triggers = [...this.#rounds].map(([role, { trigger }]) =>
+      const triggers = [...this.#passes].map(([role, { trigger }]) =>
         distinct(trigger, () => this.#guarded(role, () => select(role))),
       );
       return anyOf(...triggers)(fire);

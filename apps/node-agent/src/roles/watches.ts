@@ -67,7 +67,7 @@ class Watch<T extends KubeObject, Value> implements Watched<Value> {
   #informer: Informer<T> | undefined;
   /** What an earlier client saw. It is served until the current one has synced. */
   #previous: readonly T[] | undefined;
-  #wasRefused = false;
+  #wasDenied = false;
   readonly #changes = new Notifier();
   readonly changed: Trigger = this.#changes.trigger;
 
@@ -87,8 +87,8 @@ class Watch<T extends KubeObject, Value> implements Watched<Value> {
     return this.#informer?.hasSynced === true || this.#previous !== undefined;
   }
 
-  get isRefused(): boolean {
-    return this.#wasRefused && !this.hasSynced;
+  get isDenied(): boolean {
+    return this.#wasDenied && !this.hasSynced;
   }
 
   get value(): Value {
@@ -112,8 +112,8 @@ class Watch<T extends KubeObject, Value> implements Watched<Value> {
         listed: () => {},
         missed: () => {},
         failed: (_, error) => {
-          if (this.#wasRefused || !(error.isForbidden || error.isNotFound)) return;
-          this.#wasRefused = true;
+          if (this.#wasDenied || !(error.isForbidden || error.isNotFound)) return;
+          this.#wasDenied = true;
           this.#changes.notify();
         },
       },

@@ -10,7 +10,7 @@ import { SlurmMembership } from "../../src/roles/accounts/slurm-membership.ts";
 import { NEVER } from "../triggers.ts";
 
 const sh = (script: string) => execaSync("sh", ["-ec", script]).stdout;
-const absent = { changed: NEVER, hasSynced: true, isRefused: false, value: undefined };
+const absent = { changed: NEVER, hasSynced: true, isDenied: false, value: undefined };
 const secret = { ...absent, value: undefined as Secret | undefined };
 const role = new AccountsRole({
   secret,

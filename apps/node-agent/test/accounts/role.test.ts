@@ -31,19 +31,19 @@ class TestNode {
   readonly secret = {
     changed: NEVER,
     hasSynced: false,
-    isRefused: true,
+    isDenied: true,
     value: undefined as Secret | undefined,
   };
   readonly slurmCluster = {
     changed: NEVER,
     hasSynced: true,
-    isRefused: false,
+    isDenied: false,
     value: undefined as SlurmClusterObject | undefined,
   };
   readonly config = {
     changed: NEVER,
     hasSynced: false,
-    isRefused: false,
+    isDenied: false,
     value: undefined as KubeObject | undefined,
   };
   #now = 0;
@@ -72,7 +72,7 @@ class TestNode {
 
   publish(accounts: readonly ListedAccount[], version = 1): void {
     const data = { [USER_ACCOUNTS_KEY]: encodeSecretJson({ version, revision: 7, accounts }) };
-    Object.assign(this.secret, { hasSynced: true, isRefused: false, value: { metadata: {}, data } });
+    Object.assign(this.secret, { hasSynced: true, isDenied: false, value: { metadata: {}, data } });
   }
 
   declare(users: unknown, nodeLabels?: object): void {
@@ -93,8 +93,8 @@ class TestNode {
     return this.accounts.filter(({ isLocked }) => !isLocked).map(({ name }) => name);
   }
 
-  #unlessFailing<T>(what: string, act: () => T): Promise<T> {
-    return this.failing.has(what) ? Promise.reject(new Error("no space left")) : Promise.resolve(act());
+  #unlessFailing<T>(what: string, operation: () => T): Promise<T> {
+    return this.failing.has(what) ? Promise.reject(new Error("no space left")) : Promise.resolve(operation());
   }
 }
 
@@ -111,7 +111,7 @@ describe("accounts: role", () => {
 
   it("changes nothing and blocks jobs until the API has responded", async () => {
     node.declare([bob]);
-    node.secret.isRefused = false;
+    node.secret.isDenied = false;
     expect(await node.pass()).to.deep.equal([]);
     expect(node.role.isReadyForJobs()).to.equal(false);
     expect(node.role.status()).to.equal(undefined);

@@ -34,12 +34,12 @@ const DESIRED: EnvironmentsDesired = {
 
 describe("the environments role", () => {
   let root: string;
-  let source: { hasSynced: boolean; isRefused: boolean; value: unknown; changed: typeof NEVER };
+  let source: { hasSynced: boolean; isDenied: boolean; value: unknown; changed: typeof NEVER };
   let role: EnvironmentsRole;
 
   beforeEach(async () => {
     root = await mkdtemp(join(tmpdir(), "environments-role-"));
-    source = { hasSynced: true, isRefused: false, value: undefined, changed: NEVER };
+    source = { hasSynced: true, isDenied: false, value: undefined, changed: NEVER };
     role = new EnvironmentsRole(
       { watch: () => source as Watched<never>, self: async () => ({ name: "n-a" }) },
       new EnvironmentFiles(root),
@@ -62,7 +62,7 @@ describe("the environments role", () => {
     source.hasSynced = false;
     await round();
     expect(role.isReadyForJobs()).to.equal(false);
-    source.isRefused = true;
+    source.isDenied = true;
     await round();
     expect(role.isReadyForJobs()).to.equal(true);
     expect(role.status()).to.deep.equal({ environments: { images: [] } });

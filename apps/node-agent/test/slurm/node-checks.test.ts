@@ -26,7 +26,7 @@ describe("slurm: node checks", () => {
   let root: string;
   let host: CheckedHost;
 
-  /** One round of a node-agent that has just started. */
+  /** One pass of a node-agent that has just started. */
   async function check(objects: SlurmObjects) {
     const checks = new NodeChecks({
       host,

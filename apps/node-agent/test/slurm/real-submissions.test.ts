@@ -33,12 +33,12 @@ describe("submissions to the real SLURM", function () {
     expect(jobsIn(seen("own").stdout)).to.deep.equal([ofAda()]);
   });
 
-  it("shows nobody else the text that a user puts in their own notice", () => {
+  it("shows no other user the text that a user puts in their own notice", () => {
     expect(seen("forgery").exitCode).to.equal(0);
     expect(seen("all users").stdout + seen("own").stdout).not.to.contain("forged");
   });
 
-  it("tells the owner once at login and once in sbatch, on standard error", () => {
+  it("notifies the owner once at login and once in sbatch, on standard error", () => {
     for (const where of ["login", "sbatch"]) {
       expect(jobsIn(seen(`first ${where}`).stderr), where).to.deep.equal([ofAda()]);
       expect(jobsIn(seen(`second ${where}`).stderr), where).to.deep.equal([]);

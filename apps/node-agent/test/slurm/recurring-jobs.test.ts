@@ -4,7 +4,7 @@ import type { SlurmObjects } from "../../src/roles/slurm/objects.ts";
 import { recurringJobsLoop } from "../../src/roles/slurm/recurring-jobs.ts";
 import { apiObjects, CONFIG, ME } from "./fixtures.ts";
 
-/** Runs a round for each of ada's expiry dates. The first attempt to stop her jobs fails. */
+/** Runs a pass for each of ada's expiry dates. The first attempt to stop her jobs fails. */
 async function attempts(objects: SlurmObjects, dates: readonly string[]): Promise<readonly string[]> {
   const calls: string[] = [];
   let shadow = "";

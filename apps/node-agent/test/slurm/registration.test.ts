@@ -44,7 +44,7 @@ describe("slurmd registers again", () => {
   it("once after a failover, when the new controller purges missing jobs", () => {
     const moved = [
       { result: ALLOCATED, epoch: 3, forS: 60 },
-      { result: "silence", epoch: 4, forS: 12 },
+      { result: "no-response", epoch: 4, forS: 12 },
       { result: ALLOCATED, epoch: 4, forS: 600 },
     ] as const;
     expect(actionsFor(moved)).to.deep.equal([[72 + 27, "reload-unit"]]);
@@ -58,7 +58,7 @@ describe("slurmd registers again", () => {
     it("once slurmctld has run long enough to end the jobs from before the boot", () => {
       const draining: NodeQueryResult = { states: ["MIXED", "DRAIN"] };
       const results = [
-        { result: "silence", epoch: 3, forS: 30 },
+        { result: "no-response", epoch: 3, forS: 30 },
         { result: draining, epoch: 3, forS: 33 },
         { result: IDLE, epoch: 3, forS: 6 },
         { result: ALLOCATED, epoch: 3, forS: 3600 },
@@ -94,7 +94,7 @@ describe("slurmd registers again", () => {
 
   it("once after an outage in which the node missed a ping", () => {
     const found = actionsFor([
-      { result: "silence", epoch: 3, forS: 120 },
+      { result: "no-response", epoch: 3, forS: 120 },
       { result: { states: ["ALLOCATED", "NOT_RESPONDING"] }, epoch: 3, forS: 30 },
     ]);
     expect(found).to.deep.equal([[120, "reload-unit"]]);
@@ -117,7 +117,7 @@ describe("slurmd registers again", () => {
   it("at once if the same controller has deleted the node", () => {
     const found = actionsFor([
       { result: IDLE, epoch: 3, forS: 60 },
-      { result: "silence", epoch: 3, forS: 3 },
+      { result: "no-response", epoch: 3, forS: 3 },
       { result: "unknown", epoch: 3, forS: 21 },
       { result: IDLE, epoch: 3, forS: 600 },
     ]);

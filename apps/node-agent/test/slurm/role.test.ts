@@ -38,7 +38,7 @@ class World implements SlurmDriver, SlurmKube {
   slurmdRestarts = 0;
   now = 0;
   api: SlurmObjects | undefined = apiObjects();
-  machine: SlurmObserved = BARE;
+  observed: SlurmObserved = BARE;
   controller: Omit<ControllerObserved, "state"> = { unit: "inactive" };
   copy: StateObserved = replicaState("leads");
   readonly state: SlurmState = {
@@ -91,7 +91,7 @@ class World implements SlurmDriver, SlurmKube {
     this.leaseDuration = leaseSeconds;
   }
   async observe() {
-    return this.machine;
+    return this.observed;
   }
   hasNoFilter = false;
   /** The action that fails on this node. */
@@ -99,10 +99,10 @@ class World implements SlurmDriver, SlurmKube {
   async act(action: SlurmAction): Promise<void> {
     if (action.kind === this.broken) throw new Error(`no ${action.kind} here`);
     this.actions.push(action.kind);
-    if (action.kind === "write-environment") this.machine = { ...this.machine, environment: action.text };
+    if (action.kind === "write-environment") this.observed = { ...this.observed, environment: action.text };
     if (action.kind === "restart-unit" && action.unit === "slurmd.service") this.slurmdRestarts += 1;
     if (action.kind === "start-unit" && action.unit === "slurmd.service")
-      this.machine = { ...this.machine, units: RUNNING };
+      this.observed = { ...this.observed, units: RUNNING };
   }
   async pauseMessages(network: string): Promise<AsyncDisposable> {
     if (this.hasNoFilter) throw new Error("there is no nft on this node");
@@ -233,7 +233,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.controller = RUNS;
     for (; world.now < 20_000; world.now += 500) await world.renew();
-    const renewals = world.actions.filter((act) => act === "renew").length;
+    const renewals = world.actions.filter((action) => action === "renew").length;
     expect(renewals).to.be.within(20 / 2, 20 / 1.25);
   });
 
@@ -285,7 +285,7 @@ describe("slurm: the role", () => {
   it("stops nothing while an object is missing", async () => {
     const world = new World();
     world.api = { ...apiObjects(), config: undefined };
-    world.machine = { ...BARE, units: RUNNING };
+    world.observed = { ...BARE, units: RUNNING };
     world.controller = RUNS;
     await world.round();
     await world.renew();
@@ -337,11 +337,11 @@ describe("slurm: the role", () => {
         keys: keys({ next: NEXT_KEY, switchAt }),
         lease: lease({ holder: OTHER.name }),
       });
-      world.machine = { ...BARE, keyFiles: { current: secret(1), next: secret(2) } };
+      world.observed = { ...BARE, keyFiles: { current: secret(1), next: secret(2) } };
       return world;
     };
     const keyActions = (world: World) =>
-      world.actions.filter((act) => /^(pause|resume|use-key|restart-unit)/.test(act));
+      world.actions.filter((action) => /^(pause|resume|use-key|restart-unit)/.test(action));
 
     it("pauses new connections until munge has the key", async () => {
       const world = rotating("munge");
@@ -351,7 +351,7 @@ describe("slurm: the role", () => {
       expect(keyActions(world)).to.deep.equal(["pause 10.86.0.0/16", "use-key", "restart-unit", "resume"]);
     });
 
-    it("schedules a round shortly before it", async () => {
+    it("schedules a pass shortly before it", async () => {
       const world = rotating("munge");
       world.now = SWITCH_MS - 3500;
       expect(await world.role.reconcile(new AbortController().signal)).to.equal(2500);
@@ -383,8 +383,8 @@ describe("slurm: the role", () => {
       [Infinity, 21_000],
     ] as const) {
       const world = new World();
-      world.machine = { ...world.machine, units: RUNNING };
-      world.view = async () => (world.now >= respondsAt ? { states: ["IDLE"] } : "silence");
+      world.observed = { ...world.observed, units: RUNNING };
+      world.view = async () => (world.now >= respondsAt ? { states: ["IDLE"] } : "no-response");
       for (; world.now < reportedAt; world.now += 3000) {
         await world.round();
         expect(world.role.report()).to.equal(undefined);
@@ -396,7 +396,7 @@ describe("slurm: the role", () => {
 
   it("restarts slurmd if slurmctld does not know this node", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: RUNNING };
+    world.observed = { ...world.observed, units: RUNNING };
     world.view = async () => "unknown";
     const rounds = async (untilMs: number) => {
       for (; world.now < untilMs; world.now += 3000) await world.round();
@@ -416,7 +416,7 @@ describe("slurm: the role", () => {
 
   it("restarts slurmd if slurmctld has marked this node as down", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: RUNNING };
+    world.observed = { ...world.observed, units: RUNNING };
     const restartsWhile = async (states: string[]): Promise<number> => {
       world.view = async () => ({ states });
       const [before, until] = [world.slurmdRestarts, world.now + 45_000];
@@ -434,7 +434,7 @@ describe("slurm: the role", () => {
 
   it("reloads slurmd to report its jobs to a new controller", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: RUNNING };
+    world.observed = { ...world.observed, units: RUNNING };
     world.view = async () => ({ states: ["ALLOCATED"] });
     const rounds = async (forMs: number) => {
       for (const until = world.now + forMs; world.now < until; world.now += 3000) await world.round();
@@ -444,13 +444,13 @@ describe("slurm: the role", () => {
     expect(world.actions).not.to.include("reload-unit");
     world.api = apiObjects({ lease: lease({ epoch: 4, holder: OTHER.name }) });
     await rounds(120_000);
-    expect(world.actions.filter((act) => act === "reload-unit")).to.have.length(1);
+    expect(world.actions.filter((action) => action === "reload-unit")).to.have.length(1);
     expect(world.slurmdRestarts).to.equal(restarts);
   });
 
   it("backs off if restarts of slurmd do not help", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: RUNNING };
+    world.observed = { ...world.observed, units: RUNNING };
     world.view = async () => "unknown";
     const before = world.slurmdRestarts;
     for (; world.now < 3_600_000; world.now += 3000) await world.round();
@@ -461,7 +461,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.broken = "write-redirect";
     await world.round();
-    expect(world.machine.units["slurmd.service"]).to.equal("active");
+    expect(world.observed.units["slurmd.service"]).to.equal("active");
     expect(world.role.report()?.slurmd?.message ?? "").to.include("no write-redirect here");
   });
 
@@ -469,18 +469,18 @@ describe("slurm: the role", () => {
     const world = new World();
     world.waitingFor = ["accounts"];
     await world.round();
-    expect(world.machine.units["slurmd.service"]).to.not.equal("active");
+    expect(world.observed.units["slurmd.service"]).to.not.equal("active");
     expect(world.role.report()?.slurmd?.message).to.equal(
       "slurmd waits for the node's accounts to be set up",
     );
     world.waitingFor = [];
     await world.round();
-    expect(world.machine.units["slurmd.service"]).to.equal("active");
+    expect(world.observed.units["slurmd.service"]).to.equal("active");
   });
 
   it("leaves a running slurmd alone while the accounts are not ready, as after a restart of node-agent", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: RUNNING };
+    world.observed = { ...world.observed, units: RUNNING };
     world.waitingFor = ["accounts"];
     await world.round();
     expect(world.actions).to.not.include("stop-unit");
@@ -496,8 +496,8 @@ describe("slurm: the role", () => {
 
   it("does not restart slurmd while slurmctld is unresponsive", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: RUNNING };
-    world.view = async () => "silence";
+    world.observed = { ...world.observed, units: RUNNING };
+    world.view = async () => "no-response";
     for (; world.now < 90_000; world.now += 3000) await world.round();
     // The one restart is for the new environment file.
     expect(world.slurmdRestarts).to.equal(1);
@@ -505,14 +505,14 @@ describe("slurm: the role", () => {
 
   it("reports an outage of slurmctld only after a minute", async () => {
     const world = new World();
-    world.machine = { ...world.machine, units: RUNNING };
+    world.observed = { ...world.observed, units: RUNNING };
     const viewAfter = async (ms: number) => {
       for (const until = world.now + ms; world.now < until; world.now += 3000) await world.round();
       return world.role.report()?.view;
     };
     world.view = async () => ({ states: ["IDLE"] });
     expect(await viewAfter(30_000)).to.deep.equal({ states: ["IDLE"] });
-    world.view = async () => "silence";
+    world.view = async () => "no-response";
     expect(await viewAfter(45_000)).to.equal(undefined);
     expect(await viewAfter(45_000)).to.deep.equal({
       states: [],
@@ -527,7 +527,7 @@ describe("slurm: the role", () => {
     world.rejection = "scontrol: fatal: Unable to process configuration file";
     world.controller = { ...RUNS, configHash: "before" };
     for (let times = 0; times < 6; times += 1, world.now += 5000) await world.round();
-    expect(world.actions.filter((act) => act === "apply-config")).to.have.length(1);
+    expect(world.actions.filter((action) => action === "apply-config")).to.have.length(1);
     expect(world.role.report()?.configRefused).to.deep.equal({ hash: CONFIG.hash, message: world.rejection });
     expect(world.role.report()?.configHash).to.equal("before");
   });
@@ -575,7 +575,7 @@ describe("slurm: the role", () => {
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     world.copy = replicaState("takes-over");
     for (; world.now < 120_000; world.now += 500) await world.renew();
-    expect(world.actions.every((act) => act === "renew")).to.equal(true);
+    expect(world.actions.every((action) => action === "renew")).to.equal(true);
     expect(world.actions).to.have.length.within(24 / 2, 24 / 1.25);
   });
 
@@ -717,7 +717,7 @@ describe("slurm: the role", () => {
     it("show that the local slurmctld hangs a minute after the first one fails", async () => {
       const { world, run } = await idle();
       while ((await run(1)).view === 0);
-      world.view = async () => "silence";
+      world.view = async () => "no-response";
       world.manage = () => Promise.reject(new Error("scontrol did not finish within 5 s"));
       await run(60_000 + 75_000);
       expect(world.role.report()?.view?.reason).to.include("has not responded");
@@ -778,7 +778,7 @@ describe("slurm: the role", () => {
   it("withdraws the replicated sequence while replication has stopped, and reports the cause", async () => {
     const world = new World();
     const acknowledged = { epoch: 3, sequence: 41 };
-    world.machine = { ...BARE, units: RUNNING };
+    world.observed = { ...BARE, units: RUNNING };
     world.controller = RUNS;
     world.copy = replicaState("leads", { acknowledged });
     await world.round();

@@ -48,7 +48,7 @@ describe("SLURM's objects as node-agent sees them", () => {
     using watches = new Watches({ clock: systemClock, rng: systemRng, logger: silentLogger });
     const watch = new SlurmWatch({
       watch: (resource, name) => watches.watch(resource, name),
-      useClient: (act) => act(client),
+      useClient: (action) => action(client),
     });
     const complete: unknown[] = [];
     using _subscription = watch.changed(() => {
@@ -69,7 +69,7 @@ describe("SLURM's objects as node-agent sees them", () => {
     watches.connect(client);
     const watch = new SlurmWatch({
       watch: (resource, name) => watches.watch(resource, name),
-      useClient: (act) => act(client),
+      useClient: (action) => action(client),
     });
     const isSeen = (second: number) => watch.seen()?.lease?.spec?.renewTime === renewed(second);
     await waitFor(() => watch.seen()?.lease !== undefined, {

@@ -53,7 +53,7 @@ describe("the storage role", () => {
           return objects.get(name);
         },
       }),
-      useClient: (act: (client: unknown) => unknown) => act(client),
+      useClient: (action: (client: unknown) => unknown) => action(client),
       clock: { now: () => now, wallTime: () => 1_000_000 + now },
       logger: silentLogger,
       timeouts: Timeouts.DEFAULT,
@@ -147,7 +147,7 @@ describe("the storage role", () => {
     expect(role.conditions()?.[0]?.status).to.equal("True");
   });
 
-  it("schedules a round for the moment at which the report becomes stale", async () => {
+  it("schedules a pass for the moment at which the report becomes stale", async () => {
     await put(STORAGE_REPORT_PATH, MOUNTED);
     await round();
     now += 45_000;

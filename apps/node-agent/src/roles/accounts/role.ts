@@ -85,7 +85,7 @@ export class AccountsRole implements NodeRole {
     const { secret, slurmCluster, membership, host } = this.#options;
     const specChanged = distinct(slurmCluster.changed, () => [
       slurmCluster.hasSynced,
-      slurmCluster.isRefused,
+      slurmCluster.isDenied,
       slurmCluster.value?.metadata.uid,
       slurmCluster.value?.spec,
     ]);
@@ -111,7 +111,7 @@ export class AccountsRole implements NodeRole {
 
   async round(signal: AbortSignal): Promise<number | undefined> {
     const { secret, slurmCluster, membership, logger } = this.#options;
-    if (![secret, slurmCluster].every(({ hasSynced, isRefused }) => hasSynced || isRefused)) return;
+    if (![secret, slurmCluster].every(({ hasSynced, isDenied }) => hasSynced || isDenied)) return;
     const isOutsideSlurm = await membership.isOutside(slurmCluster.value, signal);
     if (isOutsideSlurm === undefined) return;
     const status = await this.#pass(isOutsideSlurm, signal).catch((error: unknown): AccountsNodeStatus => {

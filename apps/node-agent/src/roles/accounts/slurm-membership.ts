@@ -34,8 +34,8 @@ export class SlurmMembership {
       this.#config = this.#sources.watchConfig();
       this.#config.changed(this.#changes.notify);
     }
-    const { hasSynced, isRefused, value } = this.#config;
-    if (!hasSynced && !isRefused) return undefined;
+    const { hasSynced, isDenied, value } = this.#config;
+    if (!hasSynced && !isDenied) return undefined;
     if (value !== this.#read) {
       const nodes = readSlurmConfig(value)?.nodes;
       if (nodes) this.#isOutside = nodes[await this.#sources.nodeName(signal)] === undefined;

@@ -78,7 +78,7 @@ export class EnvironmentsRole implements NodeRole {
 
   async #readReport(source: Source): Promise<void> {
     // The local copy lacks the environments that were created while this node was off.
-    if (!source.hasSynced && !source.isRefused) return;
+    if (!source.hasSynced && !source.isDenied) return;
     this.#observed = {
       desired: readDesired(source.value) ?? (await this.#files.readDesired()),
       report: await this.#files.readReport(),

@@ -46,7 +46,7 @@ export class Announcer {
     return this.#status;
   }
 
-  /** `spec` is undefined while this node's front door is closed. Returns the pause before the next round, if one is needed. */
+  /** `spec` is undefined while this node's front door is closed. Returns the pause before the next pass, if one is needed. */
   async round(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
     await this.#reconcile(spec, signal);
     const candidates = spec?.announcers.map(({ name }) => name) ?? [];

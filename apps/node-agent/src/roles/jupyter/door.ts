@@ -24,8 +24,8 @@ export class Door {
   readonly #host: JupyterHost;
   #status: JupyterNodeStatus | undefined;
   #failure: { readonly digest: string; readonly at: Instant } | undefined;
-  readonly #rounds = new Notifier();
-  readonly statusChanged: Trigger = distinct(this.#rounds.trigger, () => this.#status?.frontDoor);
+  readonly #passes = new Notifier();
+  readonly statusChanged: Trigger = distinct(this.#passes.trigger, () => this.#status?.frontDoor);
 
   constructor(context: Pick<RoleContext, "clock" | "logger" | "timeouts">, host: JupyterHost) {
     this.#context = context;
@@ -40,12 +40,12 @@ export class Door {
     return anyOf(this.#host.unitChanged(FRONT_DOOR_UNIT), this.#host.fileChanged(RUNNING));
   }
 
-  /** Returns the pause before the next round if haproxy has failed or a port is in use. */
+  /** Returns the pause before the next pass if haproxy has failed or a port is in use. */
   async round(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
     try {
       return await this.#reconcile(spec, signal);
     } finally {
-      this.#rounds.notify();
+      this.#passes.notify();
     }
   }
 

@@ -44,24 +44,24 @@ export function planConfig(
 ): readonly ConfigAction[] {
   const { fencer, configHash, isConfigTorn = false, configRecord: { ran, refused } = {} } = observed;
   const apply = { kind: "apply-config", config: { hash, files } } as const;
-  const isRefused = refused?.hash === hash;
+  const isRejected = refused?.hash === hash;
   const inPlace = isConfigTorn ? undefined : configHash;
   if (fencer?.state === "running") {
     // slurmctld may have loaded the installed files, or may still do so.
-    if (isConfigTorn && ran && (isRefused || ran.hash === hash))
+    if (isConfigTorn && ran && (isRejected || ran.hash === hash))
       return [{ kind: "restore-config", config: ran }];
-    if (hash !== inPlace && !isRefused) return [apply];
+    if (hash !== inPlace && !isRejected) return [apply];
     // A rejected configuration is forgotten once it is no longer desired, so that it can be tried again later.
-    const stillRefused = isRefused ? refused : undefined;
-    if (ran?.hash !== configHash || refused !== stillRefused)
-      return [{ kind: "note-config", refused: stillRefused }];
+    const stillRejected = isRejected ? refused : undefined;
+    if (ran?.hash !== configHash || refused !== stillRejected)
+      return [{ kind: "note-config", refused: stillRejected }];
     return [];
   }
   // Until the state has been restored, the record may be outdated.
   if (replicaRole !== "leads") return [];
   if (ran && signerOf(ran.files) === signerOf(files) && !isFailing(fencer))
     return ran.hash === inPlace ? [] : [{ kind: "restore-config", config: ran }];
-  return hash === inPlace || isRefused ? [] : [apply];
+  return hash === inPlace || isRejected ? [] : [apply];
 }
 
 function isFailing(fencer: FencerStatus | undefined): boolean {

@@ -71,9 +71,9 @@ export interface ControllerRoleOptions {
   readonly logger: Logger;
 }
 
-/** After this time without a majority, the next round tries to save again. */
+/** After this time without a majority, the next pass tries to save again. */
 const SAVE_MS = 10_000;
-/** A takeover that lasts longer is waiting for other nodes, and fast rounds no longer help. */
+/** A takeover that lasts longer is waiting for other nodes, and fast passes no longer help. */
 const QUICK_MS = 15_000;
 
 /** Runs slurmctld on the newest saved state while this node holds the Lease, and maintains the local replica of that state. */
@@ -89,7 +89,7 @@ export class ControllerRole {
   #lastsUntilMs: number | undefined;
   /** The last deadline that a majority granted. */
   #heldDeadlineMs = 0;
-  /** The desired state at the last renewal round. */
+  /** The desired state at the last renewal pass. */
   #desired: DesiredController | undefined;
   /** The Lease's epoch and release request, and when they were first seen. */
   #term: { readonly key: string; readonly since: Instant } | undefined;
@@ -109,7 +109,7 @@ export class ControllerRole {
     this.#options = options;
   }
 
-  /** Whether this node held the Lease at the last renewal round. */
+  /** Whether this node held the Lease at the last renewal pass. */
   get isHolder(): boolean {
     return this.#desired !== undefined;
   }
@@ -122,7 +122,7 @@ export class ControllerRole {
     return this.#scope === "controller" && ageMs < (this.#leaseSeconds(desired) * 1000) / 2;
   }
 
-  /** True from the election until slurmctld may run. No job can be submitted in that time, so rounds should be fast. */
+  /** True from the election until slurmctld may run. No job can be submitted in that time, so passes should be fast. */
   isTakingOver(desired: DesiredController | undefined): boolean {
     if (!desired || desired.lease.isReleaseWanted || this.#ranIn === desired.lease.epoch) return false;
     const isSeen = this.#term?.key === termOf(desired);

@@ -1,7 +1,7 @@
 import type { SlurmNodeStatus } from "@cluster-os/api";
 
-/** This node's state in slurmctld: "unknown" if it is not registered, and "silence" if slurmctld did not respond. */
-export type NodeQueryResult = NonNullable<SlurmNodeStatus["view"]> | "unknown" | "silence";
+/** This node's state in slurmctld: "unknown" if it is not registered, and "no-response" if slurmctld did not respond. */
+export type NodeQueryResult = NonNullable<SlurmNodeStatus["view"]> | "unknown" | "no-response";
 
 const IDLE_STATES = ["IDLE", "DYNAMIC_NORM"];
 

@@ -2,7 +2,7 @@ import type { SlurmNodeStatus } from "@cluster-os/api";
 import type { Instant, Timeouts } from "@cluster-os/std";
 import type { NodeQueryResult } from "./node-query.ts";
 
-/** How slurmd is made to register its node and its jobs again. Only a reload keeps slurmd available throughout. */
+/** How to make slurmd register its node and its jobs again. Only a reload keeps slurmd available throughout. */
 export type Registration = "restart-unit" | "reload-unit";
 
 /** slurmd registers within this time. It is restarted if slurmctld then does not know the node, or has marked it as down. */
@@ -39,7 +39,7 @@ export class RegistrationWatch {
   #changedSince: Instant | undefined;
 
   /** slurmctld missed a ping, and could mark the node down before it sends the next. One reload shows that the node is back. */
-  #missedPing: "due" | "answered" | undefined;
+  #missedPing: "due" | "responded" | undefined;
   #unresponsiveAt: Instant = Number.NEGATIVE_INFINITY;
 
   /** Whether slurmd ran at node-agent's first observation. If not, the node has just booted. */
@@ -70,14 +70,14 @@ export class RegistrationWatch {
 
   /** Records the result of a query to the controller of `epoch`, made while slurmd ran. */
   record(result: NodeQueryResult, epoch: number | undefined, now: Instant): void {
-    const isForgotten = result === "unknown" || (result !== "silence" && isMarkedDown(result));
+    const isForgotten = result === "unknown" || (result !== "no-response" && isMarkedDown(result));
     this.#forgottenSince = isForgotten ? (this.#forgottenSince ?? now) : undefined;
     const isMissed = typeof result !== "string" && !isForgotten && result.states.includes("NOT_RESPONDING");
     this.#missedPing = isMissed
       ? (this.#missedPing ?? (now - this.#unresponsiveAt < AFTER_OUTAGE_MS ? "due" : undefined))
       : undefined;
-    if (result === "silence") this.#unresponsiveAt = now;
-    if (result === "silence") return;
+    if (result === "no-response") this.#unresponsiveAt = now;
+    if (result === "no-response") return;
     if (!isForgotten) this.#restarts = 0;
     this.#afterBoot &&=
       result !== "unknown" && hasJobs(result) ? { since: now, ...this.#afterBoot } : undefined;
@@ -121,7 +121,7 @@ export class RegistrationWatch {
       this.#restarts += 1;
     }
     // That reload may come too early for a new controller to count the node's jobs.
-    if (this.#missedPing === "due") this.#missedPing = "answered";
+    if (this.#missedPing === "due") this.#missedPing = "responded";
     else if (registration === "restart-unit" || this.#isDueAfterFailover(now)) this.#changedSince = undefined;
   }
 

@@ -55,7 +55,7 @@ const FENCING_MS = 500;
 const TAKEOVER_MS = 100;
 /** The pause after a change or a failed action. It also limits how fast a unit that keeps exiting is started again. */
 const RECHECK_MS = 3000;
-/** A round that starts this close to a key switch waits for it. */
+/** A pass that starts this close to a key switch waits for it. */
 const SWITCH_MS = 1500;
 /**
  * New connections are paused from this long before munge's key switch, so that pending messages are read, until this long after it,
@@ -76,9 +76,9 @@ export class SlurmRole {
   /** Fires when {@link report} may have changed. */
   readonly reportChanged: Trigger = this.#updated.trigger;
   #computed: { readonly inputs: unknown; readonly desired: Desired } | undefined;
-  /** What the last round applied. */
+  /** What the last pass applied. */
   #desired: DesiredSlurm | undefined;
-  /** Undefined until a round has applied a desired state. */
+  /** Undefined until a pass has applied a desired state. */
   #problems: readonly string[] | undefined;
   #resyncAt: Instant = -Infinity;
   #updatedAt: Instant = -Infinity;
@@ -95,7 +95,7 @@ export class SlurmRole {
     return this.#status.report;
   }
 
-  /** The loops are independent, so that a slow action or query never delays fencing. Each round returns its next period. */
+  /** The loops are independent, so that a slow action or query never delays fencing. Each pass returns its next period. */
   loops(): readonly LoopSpec[] {
     const { kube, driver, state, selfChanged, readinessChanged } = this.#options;
     const { host = anyOf(), slurmd = anyOf(), slurmctld = anyOf() } = driver.events ?? {};
@@ -156,7 +156,7 @@ export class SlurmRole {
     if (!objects || objects.areLoginsPending === true || desired === undefined) return RESYNC_MS;
     this.#desired = desired === NOT_A_MEMBER ? undefined : desired;
     const now = clock.now();
-    // Triggered rounds do not postpone the resynchronization. Timers are not exact.
+    // Triggered passes do not postpone the resynchronization. Timers are not exact.
     if (now >= this.#resyncAt - FENCING_MS) {
       this.#resyncAt = now + RESYNC_MS;
       driver.invalidate?.();
@@ -231,7 +231,7 @@ export class SlurmRole {
     return Math.min(RESYNC_MS, dueAt - now);
   }
 
-  /** Computes the desired state only when its inputs have changed, so that the fencing rounds parse nothing. */
+  /** Computes the desired state only when its inputs have changed, so that the fencing passes parse nothing. */
   async #compute(objects: SlurmObjects | undefined, signal: AbortSignal): Promise<Desired> {
     if (!objects) return undefined;
     const self = await this.#options.self(signal);

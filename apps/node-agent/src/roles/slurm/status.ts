@@ -135,9 +135,9 @@ export class SlurmStatus {
       const result = await this.#options.driver.view(desired.nodeName, signal);
       registration.record(result, desired.controllerEpoch, now);
       this.#views.queried(now, typeof result !== "string" && isIdle(result));
-      this.#unreachableSince = result === "silence" ? (this.#unreachableSince ?? now) : undefined;
+      this.#unreachableSince = result === "no-response" ? (this.#unreachableSince ?? now) : undefined;
       const isOutage = now - (this.#unreachableSince ?? now) >= timeouts.ms(OUTAGE_MS);
-      if (result === "silence") this.#view = isOutage ? UNREACHABLE_VIEW : undefined;
+      if (result === "no-response") this.#view = isOutage ? UNREACHABLE_VIEW : undefined;
       else this.#view = result === "unknown" ? UNKNOWN_VIEW : result;
     }
     // A Lease that is no longer renewed causes no event.

@@ -46,7 +46,7 @@ export class StorageRole implements NodeRole {
   readonly #context: RoleContext;
   readonly #files: StorageFiles;
   #watches: Watches | undefined;
-  /** The watches start in the first round, because their names depend on the node's. */
+  /** The watches start in the first pass, because their names depend on the node's. */
   readonly #apiChanges = new Notifier();
   readonly #reports = new Notifier();
   /** The file system whose data is on this node, according to the last report. */

@@ -77,9 +77,9 @@ async function settle(desired: SlurmConfig): Promise<void> {
   while (await round(desired)) signal.throwIfAborted();
 }
 
-async function dropping(what: "reconfigure" | "signal", act: () => Promise<unknown>): Promise<void> {
+async function dropping(what: "reconfigure" | "signal", action: () => Promise<unknown>): Promise<void> {
   await writeFile(DROP_FILE, what);
-  await act().catch(() => undefined);
+  await action().catch(() => undefined);
   await rm(DROP_FILE);
 }
 

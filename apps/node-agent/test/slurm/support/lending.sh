@@ -10,5 +10,5 @@ mkdir -p "$folder/first" "$root/var/lib/slurm-tmp"
 inside useradd --uid 10000 ada
 begin_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=1000" >"$seen/slurmd.log" 2>&1 &
-patiently idle
+eventually idle
 inside "$NODE" --conditions=@cluster-os/source "$PROGRAM" >"$seen/printed"

@@ -143,7 +143,7 @@ export class SimulatedNode implements SlurmDriver {
     writeFileSync(join(this.directory, RECORD), JSON.stringify(record));
   }
   async view() {
-    return "silence" as const;
+    return "no-response" as const;
   }
   async manage() {
     return {

@@ -36,7 +36,7 @@ export function lostFilesLoop({ host, self, logger }: LostFilesOptions): LoopSpe
         failures.push(`job ${job}: ${describeError(error)}`);
       }
     }
-    // The next round finds only the jobs that have not been requeued.
+    // The next pass finds only the jobs that have not been requeued.
     if (failures.length > 0) throw new Error(`cannot requeue ${failures.join("; ")}`);
     await host.write(HANDLED_PATH, record);
     return RESYNC_MS;

@@ -124,7 +124,7 @@ export async function viewOf(
     return { states: seen.states.slice(0, 16), ...(reason !== "" && { reason }) };
   } catch {
     signal.throwIfAborted();
-    return "silence";
+    return "no-response";
   }
 }
 

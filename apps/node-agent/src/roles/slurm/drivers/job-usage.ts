@@ -4,7 +4,7 @@ import { jobFiles, LOAN_SCRIPT } from "@cluster-os/slurm";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { JobUsage } from "../report.ts";
 
-/** A long queue is read over several rounds, so that the controller's other work is not delayed. */
+/** A long queue is read over several passes, so that the controller's other work is not delayed. */
 const JOBS_PER_ROUND = 500;
 
 /** A command that selects an environment, with its arguments. A name elsewhere, as in a path, must not delay a deletion. */

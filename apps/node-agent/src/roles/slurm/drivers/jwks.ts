@@ -8,7 +8,7 @@ import type { LoadedKeys } from "../keys.ts";
 import { reloadSecrets } from "./controller.ts";
 import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
 
-/** A daemon reloads within a second. After this timeout, the next round tries again. */
+/** A daemon reloads within a second. After this timeout, the next pass tries again. */
 const RELOAD_MS = 3000;
 /** The resolution of process times in /proc (proc_pid_stat(5)) on all of Debian's architectures, and of {@link bootTimeMs}. */
 const MS_PER_TICK = 10;

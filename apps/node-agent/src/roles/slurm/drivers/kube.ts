@@ -73,7 +73,7 @@ export class SlurmWatch implements SlurmKube {
       databaseLogin: this.#databaseLogin?.value,
       mailLogin: this.#mailLogin?.value,
       areLoginsPending: [this.#databaseLogin, this.#mailLogin].some(
-        (login) => login !== undefined && !login.hasSynced && !login.isRefused,
+        (login) => login !== undefined && !login.hasSynced && !login.isDenied,
       ),
     };
   }

@@ -136,14 +136,14 @@ export class ReplicatedState implements SlurmState {
   }
 
   async #open({ name: self, address: host }: { readonly name: string; readonly address: string }) {
-    const { directory, store: folder, port, credentials, meshAddressOf, logger } = this.#options;
+    const { directory, store: storeDirectory, port, credentials, meshAddressOf, logger } = this.#options;
     const addressOf: TlsTransportOptions["addressOf"] = (name) => {
       const address = meshAddressOf(name);
       return address === undefined ? undefined : { host: address, port };
     };
     const owner = await this.#options.owner();
     // The store is verified before the transport accepts connections.
-    const store = await openDirectoryStore({ folder, name: NAME, logger });
+    const store = await openDirectoryStore({ folder: storeDirectory, name: NAME, logger });
     const transport = await openTlsTransport({ self, host, port, credentials, addressOf, replicaOf, logger });
     this.#opened.use(transport);
     const order = slurmReadingOrder;

@@ -84,7 +84,7 @@ export class Lender {
     if (!state) return;
     await this.#host
       .limitPods(pool.allowanceMib + pool.hostMib * HOST_SLACK + state.lentMib, signal)
-      // cgroup v1 rejects a limit below the current use. The next round tries again.
+      // cgroup v1 rejects a limit below the current use. The next pass tries again.
       .catch((error: unknown) =>
         this.#logger.warn("cannot limit the pods' memory", { error: describeError(error) }),
       );
