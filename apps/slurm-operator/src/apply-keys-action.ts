@@ -16,7 +16,12 @@ export interface KeysUpdate {
 /** Applies an action to the keys. Throws RangeError if the action is not valid in their current state. */
 export function applyKeysAction(
   action: KeysAction,
-  { keys, asked, revocations, nowMs }: Pick<KeysObserved, "keys" | "asked" | "revocations" | "nowMs">,
+  {
+    keys,
+    rotationRequest,
+    revocations,
+    nowMs,
+  }: Pick<KeysObserved, "keys" | "rotationRequest" | "revocations" | "nowMs">,
   rng: Rng,
 ): KeysUpdate {
   const generate = (generation: number) => ({
@@ -25,14 +30,25 @@ export function applyKeysAction(
     madeAt: new Date(nowMs).toISOString(),
   });
   if (action.kind === "create") {
-    const created = { current: generate(1), jwt: rng.bytes(JWT_BYTES), askedBy: asked, revocations };
+    const created = {
+      current: generate(1),
+      jwt: rng.bytes(JWT_BYTES),
+      askedBy: rotationRequest,
+      revocations,
+    };
     return { keys: created, reason: "KeyMade", note: "created the first key" };
   }
   if (keys === undefined) throw new RangeError(`there are no keys to ${action.kind}`);
   const { current, next, jwt } = keys;
   switch (action.kind) {
     case "stage": {
-      const staged = { current, next: generate(action.generation), jwt, askedBy: asked, revocations };
+      const staged = {
+        current,
+        next: generate(action.generation),
+        jwt,
+        askedBy: rotationRequest,
+        revocations,
+      };
       const note = `distributing key generation ${action.generation}: ${action.reason}`;
       return { keys: staged, reason: "KeyRotationStarted", note };
     }

@@ -216,7 +216,7 @@ export class SlurmReconciler {
     const rules = {
       auth: spec.auth,
       rotationSeconds: durationSeconds(spec.keys.rotationInterval) ?? Infinity,
-      asked: cluster.metadata.annotations?.[ROTATE_KEYS_ANNOTATION] ?? "",
+      rotationRequest: cluster.metadata.annotations?.[ROTATE_KEYS_ANNOTATION] ?? "",
       revocations: revocationsDigest(revocations.list()),
     };
     const result = await reconcileKeys(client, { ...rules, nodeInfos, nowMs, timeouts }, rng, signal);

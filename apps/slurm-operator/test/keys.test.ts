@@ -36,10 +36,10 @@ describe("planKeys", () => {
       keys: { ...one, current: key(1, iso(-3_600_000)) },
       expected: { kind: "stage", generation: 2 },
     },
-    { name: "rotates on request", asked: "now", expected: { kind: "stage", generation: 2 } },
+    { name: "rotates on request", rotationRequest: "now", expected: { kind: "stage", generation: 2 } },
     {
       name: "rotates only once per request",
-      asked: "now",
+      rotationRequest: "now",
       keys: { ...one, askedBy: "now" },
       expected: undefined,
     },
@@ -130,7 +130,7 @@ describe("planKeys", () => {
         keys: one,
         auth: "munge",
         rotationSeconds: 3600,
-        asked: "",
+        rotationRequest: "",
         revocations: "",
         nodeInfos: [nodeInfo("n-a")],
         nowMs: NOW,
@@ -180,7 +180,7 @@ describe("planKeys", () => {
       keys: staged,
       auth: "munge",
       rotationSeconds: 3600,
-      asked: "",
+      rotationRequest: "",
       revocations: "",
     } as const;
     expect(keysRequeueMs({ ...waiting, nodeInfos: [], nowMs: NOW, timeouts: Timeouts.DEFAULT })).to.equal(
@@ -194,7 +194,7 @@ describe("planKeys", () => {
         keys: { ...staged, switchAt: iso(switchInMs) },
         auth,
         rotationSeconds: 3600,
-        asked: "",
+        rotationRequest: "",
         revocations: "",
         nodeInfos: [],
         nowMs: NOW,
@@ -207,7 +207,7 @@ describe("planKeys", () => {
   it("requeues when the rotation is due, and at least hourly", () => {
     const idle = {
       keys: one,
-      asked: "",
+      rotationRequest: "",
       revocations: "",
       nodeInfos: [],
       nowMs: NOW,
@@ -219,7 +219,7 @@ describe("planKeys", () => {
 
   it("creates, stages, switches and promotes a key without exposing it in metadata or events", () => {
     const rng = seededRng(5);
-    const inputs = { asked: "", revocations: "abc", nowMs: NOW };
+    const inputs = { rotationRequest: "", revocations: "abc", nowMs: NOW };
     let after = applyKeysAction({ kind: "create" }, { keys: undefined, ...inputs }, rng);
     const first = after.keys;
     for (const action of [

@@ -47,7 +47,7 @@ export function planController(input: ControllerObserved): ControllerAction | un
 function withCandidates(observed: ControllerObserved): ControllerObserved {
   const { nodeInfos, policy } = observed;
   if (nodeInfos.some((node) => hasSlurm(node) && isCandidate(node, policy))) return observed;
-  return { ...observed, nodeInfos: nodeInfos.map((node) => ({ ...node, refusesController: false })) };
+  return { ...observed, nodeInfos: nodeInfos.map((node) => ({ ...node, excludesControllerRole: false })) };
 }
 
 /** Nominates a controller when there is no Lease. Existing replicas take precedence, because the Lease may have been deleted. */

@@ -27,7 +27,7 @@ function whyDrained(node: NodeInfo, behind: readonly string[]): string | undefin
   if (node.isGone) return "the node has left the cluster";
   if (node.isCordoned) return "cordoned in Kubernetes";
   if (node.isExcluded) return "lacks the nodeLabels, and stays until the controller has moved";
-  if (node.refusesJobs === true) return "spec.roles does not include slurm-worker";
+  if (node.excludesWorkerRole === true) return "spec.roles does not include slurm-worker";
   return behind.includes(node.name) ? "does not have the newest key" : undefined;
 }
 

@@ -22,7 +22,7 @@ export interface KeysObserved {
   readonly auth: "munge" | "slurm";
   readonly rotationSeconds: number;
   /** The value of the annotation that requests a rotation, or empty if there is none. */
-  readonly asked: string;
+  readonly rotationRequest: string;
   /** Digest of the names of all revoked nodes. */
   readonly revocations: string;
   readonly nodeInfos: readonly NodeInfo[];
@@ -62,11 +62,12 @@ function overlapMs({ auth, timeouts }: KeysObserved): number {
 }
 
 function whyRotate(
-  { asked, revocations, rotationSeconds, nowMs }: KeysObserved,
+  { rotationRequest, revocations, rotationSeconds, nowMs }: KeysObserved,
   keys: SlurmKeys,
 ): string | undefined {
   if (keys.revocations !== revocations) return "a node was revoked";
-  if (asked !== "" && asked !== keys.askedBy) return "an administrator requested a rotation";
+  if (rotationRequest !== "" && rotationRequest !== keys.askedBy)
+    return "an administrator requested a rotation";
   const ageMs = nowMs - Date.parse(keys.current.madeAt);
   return ageMs >= rotationSeconds * 1000 ? "the rotation interval has elapsed" : undefined;
 }

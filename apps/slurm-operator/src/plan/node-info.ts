@@ -24,9 +24,9 @@ export interface NodeInfo {
   /** It lacks the SlurmCluster's `nodeLabels`. A state replica on it still counts. */
   readonly isExcluded: boolean;
   /** Its `spec.roles` leaves out slurm-worker. */
-  readonly refusesJobs?: boolean;
+  readonly excludesWorkerRole?: boolean;
   /** Its `spec.roles` leaves out slurm-controller. */
-  readonly refusesController?: boolean;
+  readonly excludesControllerRole?: boolean;
   /** What prevents it from using /home, if anything. */
   readonly storageProblem?: "MountFailed" | "Unavailable" | "Copying" | undefined;
   /** Whether it has shared storage installed and enabled. */
@@ -57,8 +57,8 @@ export function nodeInfoOf(
     isUnresponsive: ready?.reason === "HeartbeatExpired",
     isGone: isLeaving || ready?.reason === "Left",
     isExcluded: !hasLabels({ labels }, nodeLabels),
-    refusesJobs: !wantsRole(node, "slurm-worker"),
-    refusesController: !wantsRole(node, "slurm-controller"),
+    excludesWorkerRole: !wantsRole(node, "slurm-worker"),
+    excludesControllerRole: !wantsRole(node, "slurm-controller"),
     ...storageOf(node),
     slurm: status?.slurm,
   };

@@ -109,7 +109,7 @@ export function isCandidate(
   node: NodeInfo,
   { candidates, candidateLabels }: SlurmClusterSpec["controller"],
 ): boolean {
-  if (node.isExcluded || node.refusesController === true) return false;
+  if (node.isExcluded || node.excludesControllerRole === true) return false;
   return (candidates?.includes(node.name) ?? true) && hasLabels(node, candidateLabels);
 }
 
