@@ -57,7 +57,7 @@ class Agent {
   readonly #disk: DiskReport;
   readonly #home: StoragePart<HomeStatus>;
   readonly #directories: StoragePart<DirectoriesStatus>;
-  /** The error of each loop whose last round failed. */
+  /** The error of each loop whose last pass failed. */
   readonly #problems = new Map<string, string>();
   /** Fires when the agent's state may have changed. Each loop selects from it what it depends on. */
   readonly #changed = new Notifier();
@@ -134,7 +134,7 @@ class Agent {
   }
 
   /**
-   * Only rounds change the agent's state, so the other loops are notified after each one. A round may also change it before
+   * Only passes change the agent's state, so the other loops are notified after each one. A pass may also change it before
    * a long wait, such as a copy, so they are notified every second while it lasts, unless `isPassive` is set.
    */
   #startLoop(spec: LoopSpec, { isPassive = false }: { readonly isPassive?: boolean } = {}): Loop {
@@ -207,7 +207,7 @@ class Agent {
   #status(disk: DiskFacts = {}): StorageNodeStatus {
     const ceph = this.#ceph;
     const problems = [...this.#problems].map(([loop, error]) => `${loop}: ${error}`);
-    const messages = [disk.message, ...problems, ceph?.leader.refusal()].filter(
+    const messages = [disk.message, ...problems, ceph?.leader.rejection()].filter(
       (message) => message !== undefined,
     );
     return {

@@ -30,9 +30,9 @@ export interface StorageContext {
 /** A part of the agent that runs in a loop of its own. */
 export interface StoragePart<Status> {
   readonly triggers: readonly Trigger[];
-  /** Resolves to the longest pause before the next round. An error is logged, and the round is retried. */
+  /** Resolves to the longest pause before the next pass. An error is logged, and the pass is retried. */
   round(signal: AbortSignal): Promise<number>;
   status(): Status | undefined;
-  /** Releases bind mounts before /srv/cluster-os is detached. It may be called during a round. */
+  /** Releases bind mounts before /srv/cluster-os is detached. It may be called during a pass. */
   beforeUnmount?(): Promise<void>;
 }

@@ -50,7 +50,7 @@ export class Leader {
   /** When the repair of each placement group was last requested. */
   readonly #repairs = new Map<unknown, number>();
   #rejection: string | undefined;
-  /** Stays open between rounds, because connecting costs more than a round. */
+  /** Stays open between passes, because connecting costs more than a pass. */
   #connection: CephConnection | undefined;
 
   constructor(node: CephNode, isLeader: () => boolean) {
@@ -65,7 +65,7 @@ export class Leader {
   }
 
   /** The last command that Ceph rejected, until it succeeds. */
-  refusal(): string | undefined {
+  rejection(): string | undefined {
     return this.#isLeader() ? this.#rejection : undefined;
   }
 
@@ -99,7 +99,7 @@ export class Leader {
     this.#connection = undefined;
   }
 
-  /** Resolves to the pause before the next round, unscaled. */
+  /** Resolves to the pause before the next pass, unscaled. */
   async #reconcile(send: CephSend): Promise<number> {
     const ceph = await takeSnapshot(send, this.#last?.ceph);
     const { clock, timeouts } = this.#node;
@@ -147,16 +147,16 @@ export class Leader {
   /** A rejected command does not block the others. Resolves to whether Ceph accepted any. */
   async #apply(send: CephSend, commands: readonly CephCommand[]): Promise<boolean> {
     let isChanged = false;
-    let refusal: string | undefined;
+    let rejection: string | undefined;
     for (const command of commands) {
       const { code, message } = await send(command);
       if (code === 0) this.#node.logger.info("changed Ceph", { command: command.arguments });
-      else refusal ??= `Ceph refused ${JSON.stringify(command.arguments)} (${code}): ${message}`;
+      else rejection ??= `Ceph refused ${JSON.stringify(command.arguments)} (${code}): ${message}`;
       isChanged ||= code === 0;
     }
-    if (refusal !== undefined && refusal !== this.#rejection)
-      this.#node.logger.warn("a command failed", { refusal });
-    this.#rejection = refusal;
+    if (rejection !== undefined && rejection !== this.#rejection)
+      this.#node.logger.warn("a command failed", { refusal: rejection });
+    this.#rejection = rejection;
     return isChanged;
   }
 

@@ -36,7 +36,7 @@ export class Monitor {
   #hasKeys = false;
   #nextRemovalCheck: number | undefined;
   #waitingSince: number | undefined;
-  #asksAllMembers = false;
+  #queriesAllMembers = false;
 
   constructor(node: CephNode) {
     this.#node = node;
@@ -131,9 +131,9 @@ export class Monitor {
     const others = members.filter(({ name, state }) => name !== self.name && state !== "revoked");
     const addresses = [
       ...this.addresses(),
-      ...(this.#asksAllMembers ? others.map(({ address }) => address) : []),
+      ...(this.#queriesAllMembers ? others.map(({ address }) => address) : []),
     ];
-    this.#asksAllMembers = !this.#asksAllMembers;
+    this.#queriesAllMembers = !this.#queriesAllMembers;
     return { ...login, monitors: monitorHosts(addresses) };
   }
 

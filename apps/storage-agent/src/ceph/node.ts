@@ -14,7 +14,7 @@ export interface CephNode {
   readonly logger: Logger;
 }
 
-/** The pause between rounds while something changes, and between the probes of a daemon or a mount. */
+/** The pause between passes while something changes, and between the probes of a daemon or a mount. */
 export const BUSY_MS = 1_000;
 export const IDLE_MS = 5_000;
 

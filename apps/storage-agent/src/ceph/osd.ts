@@ -115,7 +115,7 @@ export class Osd {
 export async function readOsdMap(node: CephNode): Promise<OsdDump | undefined> {
   try {
     const map = await withCeph(node, clientLogin(node), (send) => query(send, "osd dump", OsdDump));
-    // The node may have learned of a recovery during this round. Its OSDs are then purged, but must be kept.
+    // The node may have learned of a recovery during this pass. Its OSDs are then purged, but must be kept.
     return (await readLostOsd(node)) === undefined ? map : undefined;
   } catch (error) {
     if (error instanceof CephConnectError) return undefined;

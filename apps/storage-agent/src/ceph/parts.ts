@@ -43,7 +43,7 @@ export interface CephParts {
   adminRoot(): string | undefined;
   configure(): Promise<void>;
   readonly loops: readonly LoopSpec[];
-  /** A loop whose round lasts for as long as nothing happens, and that has no status. */
+  /** A loop whose pass lasts for as long as nothing happens, and that has no status. */
   readonly openFiles: LoopSpec;
 }
 

@@ -21,7 +21,7 @@ export class Snapshots {
     this.#report = report;
   }
 
-  /** Changes when a round is needed before its time. Undefined while this node cannot manage snapshots. */
+  /** Changes when a pass is needed before its time. Undefined while this node cannot manage snapshots. */
   inputs(): string | undefined {
     const report = this.#report();
     const { snapshots, snapshotNodes, node } = this.#node.desired();

@@ -33,7 +33,7 @@ export class Upgrade {
   readonly #installed = new Map<string, { readonly changedAt: number; readonly version: string }>();
   /** Stays set until Ceph lists no old daemon of this node, which covers the OSDs of added disks. */
   #isUnderWay = false;
-  /** The unit whose turn it was in the last round. */
+  /** The unit that was due in the last pass. */
   #due: string | undefined;
 
   constructor(node: CephNode) {

@@ -90,7 +90,7 @@ export async function applyAction(options: TreeOptions, action: DirectoryAction)
       return run("setfattr", ["--no-dereference", ...attribute, path], { timeouts, signal });
     }
     case "remove-volume":
-      // A large volume takes several rounds, so that it does not hold up new homes.
+      // A large volume takes several passes, so that it does not hold up new homes.
       return run("rm", ["-rf", "--one-file-system", path], { timeouts, signal, timeoutMs: 15_000 });
     default:
       return action satisfies never;

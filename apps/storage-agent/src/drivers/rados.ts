@@ -11,7 +11,7 @@ import { CephConnectError, type CephResponse, type CephConnection, type CephLogi
 const RELAY = `
 import binascii, json, os, sys, rados
 
-def answer(code, output=b"", message=""):
+def respond(code, output=b"", message=""):
     print(json.dumps({"code": code, "output": binascii.b2a_base64(output).decode(), "message": message}), flush=True)
 
 login = json.loads(sys.stdin.readline())
@@ -19,13 +19,13 @@ cluster = rados.Rados(name=login["entity"], conffile=login["conf"], conf=login["
 try:
     cluster.connect()
 except rados.Error as error:
-    answer(-(error.errno or 1))
+    respond(-(error.errno or 1))
     os._exit(0)
-answer(0)
+respond(0)
 for line in sys.stdin:
     request = json.loads(line)
     send = cluster.mgr_command if request.get("toManager") else cluster.mon_command
-    answer(*send(json.dumps(request["arguments"]), request.get("input", "").encode()))
+    respond(*send(json.dumps(request["arguments"]), request.get("input", "").encode()))
 os._exit(0)
 `;
 
@@ -56,8 +56,8 @@ export async function connectRados(login: CephLogin): Promise<CephConnection> {
       if (child.killed) return undefined;
       throw new Error(`cannot talk to Ceph through python3-rados: ${problem.trim()}`);
     }
-    const answer = RadosResponse.parse(JSON.parse(line.value));
-    return { ...answer, output: Buffer.from(answer.output, "base64") };
+    const response = RadosResponse.parse(JSON.parse(line.value));
+    return { ...response, output: Buffer.from(response.output, "base64") };
   };
 
   try {
@@ -76,9 +76,9 @@ export async function connectRados(login: CephLogin): Promise<CephConnection> {
   }
   return {
     send: async (command) => {
-      const answer = await exchange(command);
-      if (answer === undefined) throw new Error(`Ceph did not answer "${command.arguments.prefix}"`);
-      return answer;
+      const response = await exchange(command);
+      if (response === undefined) throw new Error(`Ceph did not answer "${command.arguments.prefix}"`);
+      return response;
     },
     [Symbol.dispose]: () => void child.kill("SIGKILL"),
   };

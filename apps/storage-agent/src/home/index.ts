@@ -31,7 +31,7 @@ class Home implements StoragePart<HomeStatus> {
   #remountedAt: string | undefined;
   /** The local entries of /home. Undefined until this process has checked the covers. */
   #kept: readonly string[] | undefined;
-  /** Aborts the work of the current round on the shared file system. */
+  /** Aborts the work of the current pass on the shared file system. */
   #work = new AbortController();
   /** The desired directories, and when they last changed. */
   #directories: { readonly text: string | undefined; readonly changedAt: number } | undefined;

@@ -91,9 +91,9 @@ export class CephMount {
   /** ceph-fuse's map epochs and sessions, which show why it hangs. Empty for the kernel's client, which logs to dmesg. */
   async clientState(): Promise<Record<string, unknown>> {
     const { host, roots, timeouts } = this.#node;
-    const ask = (prefix: string): Promise<unknown> =>
+    const query = (prefix: string): Promise<unknown> =>
       host.queryDaemon(fuseSocket(roots, this.#target.name), prefix, timeouts.ms(PROBE_WAIT_MS));
-    return { status: await ask("status"), sessions: await ask("mds_sessions") };
+    return { status: await query("status"), sessions: await query("mds_sessions") };
   }
 
   async attach(client: ClientKind, monitorAddresses: readonly string[]): Promise<void> {

@@ -1,6 +1,6 @@
 import { readdir, writeFile } from "node:fs/promises";
 
-/** Seconds of writing on a cable, and under a minute on WiFi. Linux's own limit is a fifth of the available memory. */
+/** Seconds of writing on a wired link, and under a minute on WiFi. Linux's own limit is a fifth of the available memory. */
 export const DIRTY_LIMIT_BYTES = 128 * 2 ** 20;
 const FALLBACK_PERCENT = 10;
 

@@ -39,11 +39,11 @@ export class LockRecovery {
 
   async round(): Promise<number> {
     const { clock, logger } = this.#node;
-    const answer = await this.#send("mds_sessions");
+    const response = await this.#send("mds_sessions");
     // MountReconciler handles a ceph-fuse that does not respond.
-    if (answer === undefined) return IDLE_MS;
+    if (response === undefined) return IDLE_MS;
     if (this.#mustRestoreCache) await this.#restoreCache();
-    const sessions = FuseSessions.parse(answer);
+    const sessions = FuseSessions.parse(response);
     if (mayHaveLostSession(this.#sessions, sessions)) this.#loss = { at: clock.now(), nextCheckAt: 0 };
     this.#sessions = sessions;
     if (this.#loss === undefined || clock.now() < this.#loss.nextCheckAt) return IDLE_MS;
@@ -83,8 +83,8 @@ export class LockRecovery {
   }
 
   async #query<T>(prefix: string, schema: z.ZodType<T>, args?: DaemonArguments): Promise<T> {
-    const answer = schema.safeParse(await this.#send(prefix, args));
-    if (answer.success) return answer.data;
+    const response = schema.safeParse(await this.#send(prefix, args));
+    if (response.success) return response.data;
     throw new Error(
       `cannot clear lost file locks: ceph-fuse gave no valid answer to "${prefix}"; see: journalctl -u cluster-os-ceph-fuse@shared`,
     );

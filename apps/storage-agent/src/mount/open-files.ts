@@ -5,7 +5,7 @@ import { IDLE_MS, type CephNode } from "../ceph/node.ts";
 
 /**
  * Records when the files that are open on this node stop working. The mount itself does not show that: after an eviction, the client
- * reconnects, and only its open files and unflushed writes are gone. A round lasts as long as one open file works.
+ * reconnects, and only its open files and unflushed writes are gone. A pass lasts as long as one open file works.
  */
 export async function watchOpenFiles(node: CephNode, mountPoint: string): Promise<number> {
   const { host, roots, clock, logger } = node;

@@ -95,7 +95,7 @@ export class MountReconciler {
     this.#status = status;
   }
 
-  /** Unmounts without a flush, because Ceph no longer knows this client. The next round mounts again. */
+  /** Unmounts without a flush, because Ceph no longer knows this client. The next pass mounts again. */
   async abort(message: string): Promise<void> {
     if ((await this.#mount.attachment()) !== undefined)
       await this.#detach("abort", { state: "Unavailable", message });

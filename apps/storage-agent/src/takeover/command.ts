@@ -30,7 +30,7 @@ export interface RecoverOptions {
   readonly print: (line: string) => void;
 }
 
-/** Throws an error that says why the files cannot be recovered. */
+/** Throws an error that explains why the files cannot be recovered. */
 export async function recoverStorage(node: CephNode, options: RecoverOptions): Promise<void> {
   const { print, isConfirmed, alive } = options;
   const desired = node.desired();

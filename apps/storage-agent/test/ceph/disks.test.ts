@@ -34,7 +34,7 @@ describe("an added disk", () => {
     test.mountinfo = `   7   0   ${DISK.bytes / 1024} ${basename(device)}\n`;
   }
   function listInCeph(epoch: number, ...osds: object[]): void {
-    test.answers = { "osd dump": { ...MAP, ...RATIOS, epoch, pools: [], osds } };
+    test.responses = { "osd dump": { ...MAP, ...RATIOS, epoch, pools: [], osds } };
   }
   function register(more = {}): void {
     fs.writeFileSync(diskFile(test.roots, DISK.uuid, "json"), JSON.stringify({ ...DISK, ...more }));
@@ -94,7 +94,7 @@ describe("an added disk", () => {
   it("fails only after ten minutes in which Ceph responds, and recovers if it returns", async () => {
     await disks.round();
     test.mountinfo = "";
-    test.answers = undefined;
+    test.responses = undefined;
     expect(await stateAfter(40)).to.equal("Missing");
     listInCeph(4, ENTRY);
     expect([await stateAfter(30), await stateAfter(1)]).to.deep.equal(["Missing", "Failed"]);
@@ -103,7 +103,7 @@ describe("an added disk", () => {
     plugIn();
     await disks.round();
     expect(test.count(/systemctl start/)).to.equal(1);
-    test.daemonAnswer = { state: "active" };
+    test.daemonResponse = { state: "active" };
     expect(await stateAfter(1)).to.equal("Up");
   });
 

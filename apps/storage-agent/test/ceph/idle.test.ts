@@ -22,8 +22,8 @@ class RunningNode extends TestNode implements AsyncDisposable {
   async start(timeouts = Timeouts.DEFAULT): Promise<void> {
     const recorded = readFileSync(RECORDED, "utf8");
     const { fsid } = (JSON.parse(recorded) as { status: { fsid: string } }).status;
-    const answers = JSON.parse(recorded.replaceAll(fsid, FSID)) as Record<string, unknown>;
-    this.answers = { ...answers, "auth get-or-create": KEYRING };
+    const responses = JSON.parse(recorded.replaceAll(fsid, FSID)) as Record<string, unknown>;
+    this.responses = { ...responses, "auth get-or-create": KEYRING };
     const monitors = [1, 2, 3].map((n) => ({ name: `n${n}`, address: `127.0.0.1${n}` }));
     this.desire({ monitors });
     mkdirSync(this.layout.data("mon"));
@@ -36,10 +36,10 @@ class RunningNode extends TestNode implements AsyncDisposable {
       if (line.startsWith("umount"))
         this.mountinfo = this.mountinfo.replace(`${line.split(" ").at(-1)} `, "gone ");
     };
-    const askDaemon = async (_socket: string, prefix: string) =>
+    const queryDaemon = async (_socket: string, prefix: string) =>
       prefix === "status"
         ? { state: "active" }
-        : { state: this.monitorState, rank: 0, monmap: answers["mon dump"] };
+        : { state: this.monitorState, rank: 0, monmap: responses["mon dump"] };
     const part = () => ({ triggers: [], round: async () => 60_000, status: () => undefined });
     mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
     mock.method(performance, "now", () => this.now);
@@ -48,7 +48,7 @@ class RunningNode extends TestNode implements AsyncDisposable {
         roots: this.roots,
         mountPoint: `${this.directory}/mount`,
         limitBytes: undefined,
-        host: { ...this.node.host, queryDaemon: askDaemon },
+        host: { ...this.node.host, queryDaemon },
         queryTimeouts: async () => timeouts,
         openHome: part,
         openDirectories: part,
@@ -112,7 +112,7 @@ describe("a running agent", function () {
     timers.mock.restore();
     expect(node.ran).to.deep.equal([]);
     expect(node.connections.opened).to.equal(opened);
-    // A round sets one timer, and a probe another.
+    // A pass sets one timer, and a probe another.
     expect(timers.mock.callCount() / 2, "timers a minute").to.be.within(50, 110);
     expect(node.probed.filter((call) => call === `stat ${node.directory}/mount`).length).to.be.at.least(22);
   });
@@ -170,11 +170,11 @@ describe("a running agent", function () {
     expect(node.report().cluster).not.to.equal(undefined);
     expect(node.mountinfo).to.include("admin/root");
 
-    const { answers } = node;
-    node.answers = undefined;
+    const { responses } = node;
+    node.responses = undefined;
     await node.pass(12_000);
     expect(node.report().message).to.include("leader: no quorum");
-    node.answers = answers;
+    node.responses = responses;
     await node.pass(12_000);
     expect(node.report().message).to.equal(undefined);
 

@@ -7,7 +7,7 @@ import { TestNode } from "./node.ts";
 const RECORDED = new URL("../../../../libs/storage/test/ceph/golden/three-nodes.json", import.meta.url);
 const LAGGY = "active+clean+laggy";
 
-/** The OSDs that the leader stops in two rounds, 20 seconds apart. `change` runs before each. */
+/** The OSDs that the leader stops in two passes, 20 seconds apart. `change` runs before each. */
 async function stopped(
   state: string,
   acting: number[],
@@ -15,7 +15,7 @@ async function stopped(
 ): Promise<unknown[]> {
   using test = new TestNode();
   const recorded = JSON.parse(readFileSync(RECORDED, "utf8")) as { "osd dump": OsdDump };
-  test.answers = { ...recorded, "pg dump": { pg_stats: [{ state, acting }] } };
+  test.responses = { ...recorded, "pg dump": { pg_stats: [{ state, acting }] } };
   const ids: unknown[] = [];
   test.onSend = (command) => {
     if (command["prefix"] === "osd stop") ids.push(command["ids"]);

@@ -10,22 +10,24 @@ class FuseNode extends TestNode {
   marked: "open" | "closed" | undefined;
   isLimited = false;
   ignores: string | undefined;
-  readonly asked: string[] = [];
+  readonly queried: string[] = [];
 
   startAgent(): LockRecovery {
-    const askDaemon = async (socket: string, prefix: string, _timeoutMs: number, args?: DaemonArguments) => {
+    const queryDaemon = async (
+      socket: string,
+      prefix: string,
+      _timeoutMs: number,
+      args?: DaemonArguments,
+    ) => {
       expect(socket).to.equal(`${this.roots.run}/fuse-shared.asok`);
-      this.asked.push(prefix);
-      return prefix === this.ignores ? undefined : this.#answer(prefix, args);
+      this.queried.push(prefix);
+      return prefix === this.ignores ? undefined : this.#respond(prefix, args);
     };
-    return new LockRecovery(
-      { ...this.node, host: { ...this.node.host, queryDaemon: askDaemon } },
-      async () => {
-        if (!this.isLimited) return;
-        this.unusedInodes = 0;
-        if (this.marked === "closed") this.marked = undefined;
-      },
-    );
+    return new LockRecovery({ ...this.node, host: { ...this.node.host, queryDaemon } }, async () => {
+      if (!this.isLimited) return;
+      this.unusedInodes = 0;
+      if (this.marked === "closed") this.marked = undefined;
+    });
   }
 
   evict(holder: "open" | "closed"): void {
@@ -34,10 +36,10 @@ class FuseNode extends TestNode {
   }
 
   times(prefix: string): number {
-    return this.asked.filter((asked) => asked === prefix).length;
+    return this.queried.filter((queried) => queried === prefix).length;
   }
 
-  #answer(prefix: string, args: DaemonArguments | undefined): unknown {
+  #respond(prefix: string, args: DaemonArguments | undefined): unknown {
     if (prefix === "mds_sessions") return { inst_str: `client ${this.address}`, sessions: [] };
     if (prefix === "status") return { inode_count: this.unusedInodes + 1 };
     if (prefix === "dump_cache") {
@@ -67,9 +69,9 @@ describe("the recovery of lost locks", () => {
     test.marked = "closed";
     await test.rounds(recovery, 1);
     expect(test).to.include({ marked: undefined, isLimited: false });
-    test.asked.length = 0;
+    test.queried.length = 0;
     await test.rounds(recovery, 5);
-    expect(new Set(test.asked)).to.deep.equal(new Set(["mds_sessions"]));
+    expect(new Set(test.queried)).to.deep.equal(new Set(["mds_sessions"]));
   });
 
   it("empties a large cache without dumping it, and less often while a holder stays", async () => {
@@ -77,7 +79,7 @@ describe("the recovery of lost locks", () => {
     const recovery = test.startAgent();
     test.evict("open");
     const busyHour = async (): Promise<void> => {
-      test.asked.length = 0;
+      test.queried.length = 0;
       for (let round = 0; round < 180; round++) {
         test.unusedInodes = 100_000;
         await test.rounds(recovery, 1);
@@ -98,7 +100,7 @@ describe("the recovery of lost locks", () => {
     expect(test.marked).to.equal(undefined);
   });
 
-  it("restores the cache in a later round if ceph-fuse does not respond", async () => {
+  it("restores the cache in a later pass if ceph-fuse does not respond", async () => {
     using test = new FuseNode();
     const recovery = test.startAgent();
     await test.rounds(recovery, 1);

@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { Monitor } from "../../src/ceph/monitor.ts";
 import { failureOf, FSID, KEY, TestNode, UUID } from "./node.ts";
 
-function founder() {
+function initialMonitor() {
   const test = new TestNode();
   test.spec = { ...test.spec, founder: "n1", monitorKey: KEY };
   return test;
@@ -12,8 +12,8 @@ function founder() {
 
 describe("the monitor", () => {
   it("creates the cluster once, also after a power cut, and then starts without Ceph or a key in the desired state", async () => {
-    using test = founder();
-    test.answers = undefined;
+    using test = initialMonitor();
+    test.responses = undefined;
     test.onRun = (line) => {
       if (line.startsWith("chown")) throw new Error("power cut");
     };
@@ -33,32 +33,32 @@ describe("the monitor", () => {
 
   for (const fsid of [FSID, UUID])
     it(`does not found beside an OSD of ${fsid === FSID ? "the same" : "another"} cluster`, async () => {
-      using test = founder();
+      using test = initialMonitor();
       mkdirSync(cephLayout(test.roots, fsid).data("osd"), { recursive: true });
       expect(await failureOf(new Monitor(test.node).round())).to.include("refusing to create a Ceph cluster");
       expect(test.ran).to.deep.equal([]);
     });
 
-  it("creates nothing without a quorum unless it is the founder", async () => {
-    using test = founder();
+  it("creates nothing without a quorum unless it is the initial monitor", async () => {
+    using test = initialMonitor();
     delete test.spec.founder;
-    test.answers = undefined;
+    test.responses = undefined;
     expect(await failureOf(new Monitor(test.node).round())).to.include("no quorum");
     expect(test.ran).to.deep.equal([]);
   });
 
   it("runs until a quorum has removed it, and then archives its store", async () => {
-    using test = founder();
+    using test = initialMonitor();
     const monitor = new Monitor(test.node);
     const map = (name: string) => ({
       "mon dump": { fsid: FSID, epoch: 4, mons: [{ name, addr: "127.0.0.12:3300/0" }] },
     });
     await monitor.round();
     test.spec.monitors = [{ name: "n2", address: "127.0.0.12" }];
-    test.answers = map("n1");
+    test.responses = map("n1");
     await test.rounds(monitor, 4);
     expect(test.count(/systemctl stop/)).to.equal(0);
-    test.answers = map("n2");
+    test.responses = map("n2");
     await test.rounds(monitor, 4);
     expect(monitor.state()).to.equal(undefined);
     expect(existsSync(`${test.layout.data("mon")}.removed`)).to.equal(true);

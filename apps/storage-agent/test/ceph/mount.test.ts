@@ -20,7 +20,7 @@ const SERVING = {
 async function setUp(test: TestNode) {
   const path = `${test.directory}/mount`;
   const broken: { pattern?: RegExp } = {};
-  test.answers = SERVING;
+  test.responses = SERVING;
   test.onRun = (line) => {
     if (broken.pattern?.test(line)) throw new Error("Permission denied");
     if (line.startsWith("mount")) test.mountinfo = `2 1 0:2 / ${path} rw - ceph x rw\n`;
@@ -66,13 +66,13 @@ describe("the mount", () => {
     using test = new TestNode();
     Object.assign(test.node, { timeouts: new Timeouts(10) });
     const reconciler = (await setUp(test)).open();
-    test.answers = { "fs dump": { filesystems: [] } };
+    test.responses = { "fs dump": { filesystems: [] } };
     await test.rounds(reconciler, 5);
     expect(await reconciler.round()).to.equal(10_000);
     expect(test.connections).to.deep.equal({ opened: 1, closed: 0 });
-    test.answers = undefined;
+    test.responses = undefined;
     expect(await reconciler.round()).to.equal(20_000);
-    test.answers = SERVING;
+    test.responses = SERVING;
     await test.rounds(reconciler, 2);
     expect(reconciler.status()?.state).to.equal("Mounted");
     expect(test.connections).to.deep.equal({ opened: 2, closed: 2 });
@@ -86,10 +86,10 @@ describe("the mount", () => {
     await test.rounds(reconciler, 2);
     const id = reconciler.status()?.id;
     broken.pattern = /^stat/;
-    test.answers = undefined;
+    test.responses = undefined;
     await test.rounds(reconciler, 30);
     expect(reconciler.status()).to.include({ state: "Unavailable", id });
-    test.answers = SERVING;
+    test.responses = SERVING;
     await test.rounds(reconciler, 4);
     expect(reconciler.status()?.state).to.equal("MountFailed");
     expect(test.ran[test.ran.indexOf("release binds") + 1]).to.match(/^umount --force/);
@@ -108,7 +108,7 @@ describe("the mount", () => {
     const reconciler = open();
     await test.rounds(reconciler, 2);
     broken.pattern = /^stat/;
-    test.daemonAnswer = { blocklisted: true };
+    test.daemonResponse = { blocklisted: true };
     await test.rounds(reconciler, 4);
     expect(warnings[0]).to.nested.include({ "clientState.status.blocklisted": true });
   });
@@ -119,12 +119,12 @@ describe("the mount", () => {
     const stateInOutage = async () => {
       const reconciler = open();
       test.mountinfo = "";
-      test.answers = undefined;
+      test.responses = undefined;
       await test.rounds(reconciler, 5);
       return reconciler.status()?.state;
     };
     expect(await stateInOutage()).to.equal("Starting");
-    test.answers = SERVING;
+    test.responses = SERVING;
     await test.rounds(open(), 2);
     expect(await stateInOutage()).to.equal("Unavailable");
   });

@@ -21,9 +21,9 @@ export class TestNode implements Disposable {
   mountinfo = "";
   dirtyLimits = 0;
   /** Ceph's output by command. Undefined: no quorum. */
-  answers: Record<string, unknown> | undefined = {};
+  responses: Record<string, unknown> | undefined = {};
   onSend: (command: Readonly<Record<string, unknown>>) => void = () => {};
-  daemonAnswer: unknown;
+  daemonResponse: unknown;
   /** Every program that was run, as a line. */
   readonly ran: string[] = [];
   onRun: (line: string) => string | void = () => {};
@@ -70,21 +70,21 @@ export class TestNode implements Disposable {
         return output;
       },
       connectCeph: async ({ entity }) => {
-        if (this.answers === undefined) throw new CephConnectError(entity, false);
+        if (this.responses === undefined) throw new CephConnectError(entity, false);
         this.connections.opened += 1;
         return {
           send: async ({ arguments: command }) => {
             this.onSend(command);
             const { prefix } = command;
-            if (this.answers === undefined) throw new Error(`Ceph did not answer "${prefix}"`);
-            const answer = this.answers[prefix] ?? "";
-            const output = Buffer.from(typeof answer === "string" ? answer : JSON.stringify(answer));
+            if (this.responses === undefined) throw new Error(`Ceph did not answer "${prefix}"`);
+            const response = this.responses[prefix] ?? "";
+            const output = Buffer.from(typeof response === "string" ? response : JSON.stringify(response));
             return { code: 0, output, message: "" };
           },
           [Symbol.dispose]: () => void (this.connections.closed += 1),
         };
       },
-      queryDaemon: async () => this.daemonAnswer,
+      queryDaemon: async () => this.daemonResponse,
       limitDirtyPages: async () => void (this.dirtyLimits += 1),
       hasAddress: () => true,
       readProc: async (name) => (name === "filesystems" ? "nodev\tceph\n" : this.mountinfo),
@@ -116,7 +116,7 @@ export class TestNode implements Disposable {
     return `ActiveState=${this.#running.has(unit) ? "active" : "inactive"}`;
   }
 
-  /** Runs a round every 20 seconds of the test's clock. */
+  /** Runs a pass every 20 seconds of the test's clock. */
   async rounds(part: { round(): Promise<unknown> }, count: number): Promise<void> {
     for (let round = 0; round < count; round++) {
       await part.round();

@@ -16,7 +16,7 @@ function osdMap(change = {}) {
 function storingNode() {
   const test = new TestNode();
   test.spec.osd = { uuid: UUID, key: KEY, sharePercent: 50 };
-  test.answers = osdMap();
+  test.responses = osdMap();
   return test;
 }
 
@@ -41,14 +41,14 @@ describe("the OSD", () => {
     await new Osd(test.node, undefined).round();
     delete test.spec.osd;
     const rebuilt = osdMap({ epoch: 9, osds: [], created: "2027-01-01T00:00:00.000000+0000" });
-    for (const answers of [undefined, osdMap({ epoch: 9 }), rebuilt]) {
-      test.answers = answers;
+    for (const responses of [undefined, osdMap({ epoch: 9 }), rebuilt]) {
+      test.responses = responses;
       test.stopUnit("cluster-os-ceph-osd.service");
       await test.rounds(new Osd(test.node, undefined), 3);
     }
     expect(test.count(/systemctl start/)).to.equal(3);
     expect(existsSync(`${test.layout.data("osd")}/block`)).to.equal(true);
-    test.answers = osdMap({ epoch: 9, osds: [] });
+    test.responses = osdMap({ epoch: 9, osds: [] });
     await test.rounds(new Osd(test.node, undefined), 3);
     expect(existsSync(test.layout.data("osd"))).to.equal(false);
     expect(test.count(/--mkfs/)).to.equal(1);
@@ -56,9 +56,9 @@ describe("the OSD", () => {
 
   it("is not created over data without a record, or as an empty twin of one that has run", async () => {
     using test = storingNode();
-    test.answers = osdMap({ osds: [{ ...ENTRY, up_from: 2 }] });
+    test.responses = osdMap({ osds: [{ ...ENTRY, up_from: 2 }] });
     expect(await failureOf(new Osd(test.node, undefined).round())).to.include("has run before");
-    test.answers = osdMap();
+    test.responses = osdMap();
     mkdirSync(test.layout.data("osd"));
     expect(await failureOf(new Osd(test.node, undefined).round())).to.include("left as it is");
     expect(test.ran).to.deep.equal([]);

@@ -134,7 +134,7 @@ export class Node {
     return this.directories.status();
   }
 
-  /** Runs a round an hour later, when every retry is due. */
+  /** Runs a pass an hour later, when every retry is due. */
   async round() {
     this.now += 3_600_000;
     await this.home.round(signal);

@@ -123,10 +123,10 @@ describe("the switch to the shared /home", () => {
     "another node is copying": () =>
       start("flock", [`${world.filesystem}/system/drafts/import.lock`, "sh", ...WAIT]),
   };
-  for (const [message, begin] of Object.entries(obstacles)) {
+  for (const [message, obstruct] of Object.entries(obstacles)) {
     it(`waits, and loses no later write: ${message}`, async () => {
       node.addLocalHome({ a: "a" });
-      const stop = await begin();
+      const stop = await obstruct();
       try {
         expect((await node.round())?.message).to.include(message);
         expectLocal();

@@ -1,4 +1,4 @@
-/** Machines around the real placement. A timer stands in for the API and node-agent. */
+/** Nodes around the real placement. A timer stands in for the API and node-agent. */
 import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { SHARED_FILESYSTEM_DEFAULTS, type StorageClusterReport, type StorageRecovery } from "@cluster-os/api";
@@ -12,21 +12,21 @@ import {
   type StorageNode,
 } from "@cluster-os/storage";
 import { recoverStorage } from "../../src/takeover/command.ts";
-import { Machine } from "./machine.ts";
+import { TestNode } from "./test-node.ts";
 
 export class Cluster {
-  readonly machines: Machine[] = [];
+  readonly testNodes: TestNode[] = [];
   spec = SHARED_FILESYSTEM_DEFAULTS;
   isApiUp = true;
   acceptedTakeover: string | undefined;
   placement: Placement = { state: undefined, timers: NO_TIMERS };
   readonly #timer = setInterval(() => this.isApiUp && this.#operate(), 1000).unref();
 
-  add(name: string): Machine {
-    const machine = new Machine(name, this.machines.length + 1);
-    this.machines.push(machine);
-    machine.start();
-    return machine;
+  add(name: string): TestNode {
+    const testNode = new TestNode(name, this.testNodes.length + 1);
+    this.testNodes.push(testNode);
+    testNode.start();
+    return testNode;
   }
 
   get report(): StorageClusterReport | undefined {
@@ -40,7 +40,7 @@ export class Cluster {
   async settle(replicas: number, monitors: number): Promise<void> {
     await this.until(`${replicas} replicas, ${monitors} monitors and all mounts`, () => {
       const { report } = this;
-      const areMounted = this.#running.every((machine) => machine.report?.mount.state === "Mounted");
+      const areMounted = this.#running.every((testNode) => testNode.report?.mount.state === "Mounted");
       return (
         areMounted &&
         report?.replicas === replicas &&
@@ -50,21 +50,21 @@ export class Cluster {
     });
   }
 
-  async recover(machine: Machine, isConfirmed: boolean): Promise<string> {
+  async recover(testNode: TestNode, isConfirmed: boolean): Promise<string> {
     const lines: string[] = [];
     const alive = this.#running.map(({ name }) => name);
-    await recoverStorage(machine.node, { isConfirmed, alive, print: (line) => void lines.push(line) });
+    await recoverStorage(testNode.node, { isConfirmed, alive, print: (line) => void lines.push(line) });
     return lines.join("\n");
   }
 
   async destroy(): Promise<void> {
     clearInterval(this.#timer);
-    for (const machine of this.machines) await machine.kill();
-    for (const { roots } of this.machines) rmSync(roots.state, { recursive: true, maxRetries: 3 });
+    for (const testNode of this.testNodes) await testNode.kill();
+    for (const { roots } of this.testNodes) rmSync(roots.state, { recursive: true, maxRetries: 3 });
   }
 
-  get #running(): Machine[] {
-    return this.machines.filter(({ isOn }) => isOn);
+  get #running(): TestNode[] {
+    return this.testNodes.filter(({ isOn }) => isOn);
   }
 
   #operate(): void {
@@ -75,7 +75,7 @@ export class Cluster {
         recoveries.set(name, { fsid: desired.fsid, monitorKey: desired.monitorKey, desired });
     const time = { now: systemClock.now(), wallTime: Date.now(), patience: 1 };
     const members = {
-      nodes: this.machines.map(nodeOf),
+      nodes: this.testNodes.map(nodeOf),
       revoked: new Set<string>(),
       deleted: new Set<string>(),
     };
@@ -85,7 +85,7 @@ export class Cluster {
       systemRng,
     );
     for (const next of this.placement.state ? nodeSpecsOf(this.placement.state, spec) : []) {
-      const { isOn, desired, report, roots } = this.machines.find(({ name }) => name === next.node.name)!;
+      const { isOn, desired, report, roots } = this.testNodes.find(({ name }) => name === next.node.name)!;
       if (!isOn || isDeepStrictEqual(desired, next) || !mayReplaceDesired(desired, next, report?.fsid))
         continue;
       writeFileSync(`${roots.state}/next.json`, JSON.stringify(next));
@@ -94,7 +94,7 @@ export class Cluster {
   }
 }
 
-function nodeOf({ name, address, isOn, report, desired }: Machine): StorageNode {
+function nodeOf({ name, address, isOn, report, desired }: TestNode): StorageNode {
   const stored = desired && {
     fsid: desired.fsid,
     revision: desired.revision ?? 0,

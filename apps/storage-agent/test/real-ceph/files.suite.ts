@@ -11,11 +11,11 @@ import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { createGroupFolder } from "../../src/directories/group-folder.ts";
 import { Cluster } from "./cluster.ts";
-import type { Machine } from "./machine.ts";
+import type { TestNode } from "./test-node.ts";
 
 describe("the files of one node", function () {
   this.timeout(1_200_000);
-  let cluster: Cluster, node: Machine;
+  let cluster: Cluster, node: TestNode;
   const snapshots = (...args: string[]) =>
     runProgram(STORAGE_SNAPSHOT_PROGRAM, ["--state", node.roots.state, ...args]);
   const runAs = (uid: number, script: string, group = uid) =>

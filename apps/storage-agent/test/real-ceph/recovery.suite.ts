@@ -4,22 +4,22 @@ import { expect } from "chai";
 import { Upgrade } from "../../src/ceph/upgrade.ts";
 import type { Host } from "../../src/host.ts";
 import { Cluster } from "./cluster.ts";
-import type { Machine } from "./machine.ts";
+import type { TestNode } from "./test-node.ts";
 
 const VERIFY = "sha256sum --check */sums | grep -c OK";
 
-function write(machine: Machine, name: string): Promise<string> {
-  return machine.shell(`mkdir ${name}; for n in $(seq 50); do head -c 100000 /dev/urandom >${name}/f$n; done
+function write(testNode: TestNode, name: string): Promise<string> {
+  return testNode.shell(`mkdir ${name}; for n in $(seq 50); do head -c 100000 /dev/urandom >${name}/f$n; done
     sha256sum ${name}/f* >${name}/sums; sync ${name}/* ${name} .`);
 }
 
-function hasArchivedStore({ node, desired }: Machine): boolean {
+function hasArchivedStore({ node, desired }: TestNode): boolean {
   return existsSync(`${node.layout.data("mon")}.before-recovery-${desired?.takeover?.id}/store.db`);
 }
 
 describe("three nodes", function () {
   this.timeout(1_200_000);
-  let cluster: Cluster, a: Machine, b: Machine, c: Machine;
+  let cluster: Cluster, a: TestNode, b: TestNode, c: TestNode;
   before(async () => {
     cluster = new Cluster();
     [a, b, c] = [cluster.add("a"), cluster.add("b"), cluster.add("c")];
@@ -97,7 +97,7 @@ describe("a survivor that was off before the other nodes were lost", function ()
 
 describe("two nodes", function () {
   this.timeout(1_200_000);
-  let cluster: Cluster, e: Machine, f: Machine;
+  let cluster: Cluster, e: TestNode, f: TestNode;
   before(async () => {
     cluster = new Cluster();
     [e, f] = [cluster.add("e"), cluster.add("f")];

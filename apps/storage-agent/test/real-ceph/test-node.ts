@@ -19,7 +19,7 @@ const idle = () => ({ triggers: [], round: async () => 60_000, status: () => und
 const read = (path: string): string | undefined =>
   existsSync(path) ? readFileSync(path, "utf8") : undefined;
 
-export class Machine {
+export class TestNode {
   readonly name: string;
   readonly address: string;
   readonly roots: StorageRoots;
