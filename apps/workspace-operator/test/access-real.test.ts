@@ -74,8 +74,8 @@ describe("users' access to Kubernetes, on a real API server", function () {
 
   const can = async (name: string, question: string) =>
     (await api.kubectl(["auth", "can-i", ...question.split(" ")], { user: subjectOf(name) })).stdout;
-  const becomes = (answer: string, name: string, question: string) =>
-    until(`${answer}: ${name} may ${question}`, async () => (await can(name, question)) === answer);
+  const becomes = (expected: string, name: string, question: string) =>
+    until(`${expected}: ${name} may ${question}`, async () => (await can(name, question)) === expected);
   const losesAccount = (name: string) =>
     until(
       `no ServiceAccount ${name}`,

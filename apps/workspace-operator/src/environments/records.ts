@@ -67,7 +67,7 @@ export type Records = z.infer<typeof Records>;
 
 export const NO_RECORDS: Records = { version: 1, environments: [], removed: [] };
 
-/** Whether new jobs and pods can ask for the version by name. */
+/** Whether new jobs and pods can request the version by name. */
 export function isOffered({ isPublished, retirement }: Version): boolean {
   return isPublished && retirement?.phase !== "withdrawn";
 }

@@ -83,14 +83,14 @@ export class StorageSecrets {
 
   /** The responses to the open recovery requests. */
   async readRecoveries(signal: AbortSignal): Promise<ReadonlyMap<string, StorageRecovery>> {
-    const answers = new Map<string, StorageRecovery>();
+    const recoveries = new Map<string, StorageRecovery>();
     for (const name of this.#requested) {
       const secret = await this.#find(storageRecoverySecretName(name), signal);
       if (!secret) this.#requested.delete(name);
-      const answer = readStorageSecret(secret, StorageRecovery);
-      if (answer) answers.set(name, answer);
+      const recovery = readStorageSecret(secret, StorageRecovery);
+      if (recovery) recoveries.set(name, recovery);
     }
-    return answers;
+    return recoveries;
   }
 
   /** Requests recovery data from exactly these nodes, by creating an empty Secret that each may fill. */

@@ -37,28 +37,28 @@ export interface Assignment {
   /** The ClusterUser of each login name. */
   readonly owners: ReadonlyMap<string, ClusterUserObject>;
   /** The ClusterUsers without an account, by object name. */
-  readonly refusals: ReadonlyMap<string, Rejection>;
+  readonly rejections: ReadonlyMap<string, Rejection>;
   /** The GID of each group, and why the others have none. */
   readonly gids: ReadonlyMap<string, number>;
-  readonly groupRefusals: ReadonlyMap<string, Rejection>;
+  readonly groupRejections: ReadonlyMap<string, Rejection>;
   /** Must be stored before any of these UIDs is published. */
   readonly ledger: UidLedger;
 }
 
 /** Gives each user a UID and each group a GID. Those who have one go first, and automatic IDs last, so that they take no other's. */
 export function assignUids({ users, groups = [], slurmUsers, ledger, reports }: AssignInput): Assignment {
-  const refusals = new Map<string, Rejection>();
+  const rejections = new Map<string, Rejection>();
   const owners = new Map<string, ClusterUserObject>();
   for (const user of users.toSorted(bySeniority)) {
-    const refusal = refusalOfName(user, owners.get(userNameOf(user)), groups);
-    if (refusal) refusals.set(user.metadata.name, refusal);
+    const rejection = rejectionOfName(user, owners.get(userNameOf(user)), groups);
+    if (rejection) rejections.set(user.metadata.name, rejection);
     else owners.set(userNameOf(user), user);
   }
   const table = new UidTable(ledger, reports);
   const claim = (name: string, uid: number, conflict = table.currentConflict(name, uid)): void => {
     const owner = owners.get(name);
     if (conflict === undefined) table.assign(name, uid);
-    else if (owner) refusals.set(owner.metadata.name, { reason: "UidConflict", message: conflict });
+    else if (owner) rejections.set(owner.metadata.name, { reason: "UidConflict", message: conflict });
   };
   const own = [...owners].filter(([, user]) => !isFromSlurmCluster(user));
   for (const [name, { status }] of own) if (status?.uid !== undefined) claim(name, status.uid);
@@ -68,7 +68,7 @@ export function assignUids({ users, groups = [], slurmUsers, ledger, reports }: 
   // As on the nodes, an entry of spec.users may take any UID that no current user or group has.
   for (const { name, uid } of slurmUsers) if (!table.uids.has(name)) claim(name, uid);
   const waiting = () =>
-    own.filter(([name, user]) => !table.uids.has(name) && !refusals.has(user.metadata.name));
+    own.filter(([name, user]) => !table.uids.has(name) && !rejections.has(user.metadata.name));
   for (const [name, { spec }] of waiting()) {
     const uid = spec?.uid ?? table.formerUid(name);
     if (uid !== undefined)
@@ -77,15 +77,15 @@ export function assignUids({ users, groups = [], slurmUsers, ledger, reports }: 
   for (const [name, { metadata }] of waiting()) {
     const uid = table.unusedUid();
     const message = `all UIDs from ${FIRST_UID} to ${LAST_UID} have been used; add the user again with a lower uid`;
-    if (uid === undefined) refusals.set(metadata.name, { reason: "NoUidLeft", message });
+    if (uid === undefined) rejections.set(metadata.name, { reason: "NoUidLeft", message });
     else table.assign(name, uid);
   }
-  const groupRefusals = new Map<string, Rejection>();
+  const groupRejections = new Map<string, Rejection>();
   for (const name of groups.map(({ metadata }) => metadata.name).sort()) {
-    const refusal = table.gids.has(name) ? undefined : assignGid(name, table);
-    if (refusal) groupRefusals.set(name, refusal);
+    const rejection = table.gids.has(name) ? undefined : assignGid(name, table);
+    if (rejection) groupRejections.set(name, rejection);
   }
-  return { uids: table.uids, owners, refusals, gids: table.gids, groupRefusals, ledger: table.ledger };
+  return { uids: table.uids, owners, rejections, gids: table.gids, groupRejections, ledger: table.ledger };
 }
 
 function assignGid(group: string, table: UidTable): Rejection | undefined {
@@ -113,7 +113,7 @@ function bySeniority(left: ClusterUserObject, right: ClusterUserObject): number 
   return keyOf(left) < keyOf(right) ? -1 : 1;
 }
 
-function refusalOfName(
+function rejectionOfName(
   user: ClusterUserObject,
   owner: ClusterUserObject | undefined,
   groups: readonly ClusterGroupObject[],

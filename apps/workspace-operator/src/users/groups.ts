@@ -40,17 +40,17 @@ export function listGroups(
 export interface GroupStatusInput {
   readonly group: ClusterGroupObject;
   readonly list: AccountList;
-  readonly refusal: Rejection | undefined;
+  readonly rejection: Rejection | undefined;
   readonly nodes: readonly ClusterNodeObject[];
   readonly nowIso: string;
 }
 
-export function groupStatus({ group, list, refusal, nodes, nowIso }: GroupStatusInput): ClusterGroupStatus {
+export function groupStatus({ group, list, rejection, nodes, nowIso }: GroupStatusInput): ClusterGroupStatus {
   const { name, generation: observedGeneration = 0 } = group.metadata;
   const up = nodes.filter(isUp);
   const listed = list.groups?.find((one) => one.name === name);
   const folder = listed && directoriesOf(up)?.groups?.find((one) => one.name === name);
-  const problem = listed ? (problemOnNodes(listed, up) ?? problemOfFolder(group, folder, up)) : refusal;
+  const problem = listed ? (problemOnNodes(listed, up) ?? problemOfFolder(group, folder, up)) : rejection;
   const ready = problem
     ? ({ status: "False", ...problem } as const)
     : ({ status: "True", reason: "Applied", message: "" } as const);

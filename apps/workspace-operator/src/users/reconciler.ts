@@ -84,19 +84,19 @@ export async function reconcileUsers(options: UserReconcilerOptions, signal: Abo
   const accounts = new Map(list.accounts.map((account) => [account.name, account]));
   for (const user of users) {
     const name = userNameOf(user);
-    const refused = assignment.refusals.get(user.metadata.name);
-    const account = refused ? undefined : accounts.get(name);
-    const refusal = refused ?? problems.get(name);
+    const rejected = assignment.rejections.get(user.metadata.name);
+    const account = rejected ? undefined : accounts.get(name);
+    const rejection = rejected ?? problems.get(name);
     // A ClusterUser whose entry in spec.users is gone has neither, and is deleted below.
-    if (account ?? refusal)
+    if (account ?? rejection)
       await writer.writeStatus(
         user,
-        userStatus({ user, account, groups: list.groups, refusal, nodes, nowIso }),
+        userStatus({ user, account, groups: list.groups, rejection, nodes, nowIso }),
       );
   }
   for (const group of groups) {
-    const refusal = assignment.groupRefusals.get(group.metadata.name);
-    await writer.writeGroupStatus(group, groupStatus({ group, list, refusal, nodes, nowIso }));
+    const rejection = assignment.groupRejections.get(group.metadata.name);
+    await writer.writeGroupStatus(group, groupStatus({ group, list, rejection, nodes, nowIso }));
   }
   if (entries) await writer.changeUsers(planSlurmUsers(entries, users));
   await writer.seed(new Set([...assignment.ledger.map(({ name }) => name), ...users.map(userNameOf)]));

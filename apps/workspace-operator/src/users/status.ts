@@ -21,7 +21,7 @@ export interface StatusInput {
   readonly account: ListedAccount | undefined;
   /** All published groups. */
   readonly groups?: readonly ListedGroup[] | undefined;
-  readonly refusal: Rejection | undefined;
+  readonly rejection: Rejection | undefined;
   readonly nodes: readonly ClusterNodeObject[];
   readonly nowIso: string;
 }
@@ -30,12 +30,12 @@ export function userStatus({
   user,
   account,
   groups = [],
-  refusal,
+  rejection,
   nodes,
   nowIso,
 }: StatusInput): ClusterUserStatus {
   const usage = account && homeUsageOf(nodes, userNameOf(user));
-  const problem = refusal ?? (account && problemOnNodes(user, account, nodes.filter(isUp), usage));
+  const problem = rejection ?? (account && problemOnNodes(user, account, nodes.filter(isUp), usage));
   const own = groups.filter(({ name }) => account?.groups?.includes(name));
   const observedGeneration = user.metadata.generation ?? 0;
   const disabledGeneration =
@@ -74,24 +74,25 @@ function problemOnNodes(
   if (up.length === 0) return { reason: "Pending", message: "no node is ready" };
   const failures: string[] = [];
   const waiting: string[] = [];
-  const silent: string[] = [];
+  const unreported: string[] = [];
   for (const { metadata, status } of up) {
     const { observedRevision = 0, problems = [], message } = status?.accounts ?? {};
     const isCurrent = observedRevision >= account.revision;
     const own = isCurrent ? problems.find((problem) => problem.user === account.name) : undefined;
     const failure = own?.message ?? message;
     if (failure !== undefined) failures.push(`${metadata.name}: ${failure}`);
-    else if (status?.accounts === undefined) silent.push(metadata.name);
+    else if (status?.accounts === undefined) unreported.push(metadata.name);
     else if (!isCurrent) waiting.push(metadata.name);
-    else if (hasDottedName(account) && status.accounts.hasDottedNames !== true) silent.push(metadata.name);
+    else if (hasDottedName(account) && status.accounts.hasDottedNames !== true)
+      unreported.push(metadata.name);
   }
   if (failures.length > 0) return { reason: "AccountFailed", message: summarize(failures, "; ") };
   if (waiting.length > 0) return { reason: "Pending", message: `waiting for ${summarize(waiting, ", ")}` };
   // An older node-agent applies SlurmCluster.spec.users without reporting it.
-  if (silent.length > 0 && (!isFromSlurmCluster(user) || account.disabled === true))
+  if (unreported.length > 0 && (!isFromSlurmCluster(user) || account.disabled === true))
     return {
       reason: "Pending",
-      message: `waiting for ${summarize(silent, ", ")}, where node-agent is starting or needs an upgrade`,
+      message: `waiting for ${summarize(unreported, ", ")}, where node-agent is starting or needs an upgrade`,
     };
   if (account.disabled === true) return { reason: "Disabled", message: "the account is locked" };
   if (usage === undefined && up.some(({ status }) => status?.storage?.home?.state === "Shared"))

@@ -112,7 +112,7 @@ describe("the storage controller on an API server in memory", function () {
   });
 
   it("creates the default resource and a Secret for each node", async () => {
-    await until("the founding", () => reason() === "Creating");
+    await until("the creation", () => reason() === "Creating");
     expect(NAMES.map((name) => specOf(name)?.founder)).to.deep.equal(["n-a", "n-a", "n-a"]);
     expect(specOf("n-b")).not.to.have.any.keys("monitorKey", "members", "osd");
   });
@@ -133,7 +133,7 @@ describe("the storage controller on an API server in memory", function () {
     expect(specOf("n-a")).to.deep.equal(before);
   });
 
-  it("asks a monitor for a lost state, and deletes the request afterwards", async () => {
+  it("queries a monitor for a lost state, and deletes the request afterwards", async () => {
     const desired = specOf("n-a")!;
     reportAsLeader();
     fake.world.delete("secrets", "cluster-os/storage-state");

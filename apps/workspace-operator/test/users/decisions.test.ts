@@ -98,12 +98,12 @@ describe("users: UIDs", () => {
       /NoUidLeft/,
     ],
   };
-  for (const [name, [input, expected, refusal = /^$/]] of Object.entries(cases)) {
+  for (const [name, [input, expected, rejection = /^$/]] of Object.entries(cases)) {
     it(name, () => {
-      const { uids, refusals, ledger } = assign(input);
+      const { uids, rejections, ledger } = assign(input);
       expect(Object.fromEntries(uids)).to.deep.equal(expected);
-      expect([...refusals.values()].map(({ reason, message }) => `${reason} ${message}`).join()).to.match(
-        refusal,
+      expect([...rejections.values()].map(({ reason, message }) => `${reason} ${message}`).join()).to.match(
+        rejection,
       );
       expect(ledger.length).to.be.at.least(input.ledger?.length ?? 0);
       const again = assign({ ...input, ledger: parseUidLedger(formatUidLedger(ledger)) });
@@ -193,7 +193,7 @@ describe("users: status", () => {
     userStatus({
       user: one,
       account: { ...one.spec, name: "ada", uid: 10_000, revision: 5 },
-      refusal: undefined,
+      rejection: undefined,
       nodes,
       nowIso: "2026-01-01T00:00:00Z",
     });

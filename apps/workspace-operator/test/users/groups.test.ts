@@ -32,8 +32,8 @@ describe("groups: GIDs", () => {
   for (const [name, [input, expected]] of Object.entries(cases))
     it(name, () => {
       const base: AssignInput = { users: [], groups: [lab], slurmUsers: [], ledger: [], reports: new Map() };
-      const { uids, gids, refusals, groupRefusals } = assignUids({ ...base, ...input });
-      const reasons = [...refusals, ...groupRefusals].map(([, { reason }]) => reason);
+      const { uids, gids, rejections, groupRejections } = assignUids({ ...base, ...input });
+      const reasons = [...rejections, ...groupRejections].map(([, { reason }]) => reason);
       expect([...[...uids, ...gids].map((pair) => pair.join("=")), ...reasons].join(" ")).to.equal(expected);
     });
 });
@@ -67,7 +67,7 @@ describe("groups: status", () => {
     it(`is ${expected.trim()} for ${JSON.stringify(report)}`, () => {
       const status = { conditions: [{ type: "Ready", status: "True" }], accounts, ...report };
       const nodes = [{ metadata: { name: "n-a" }, status }] as unknown as ClusterNodeObject[];
-      const { conditions } = groupStatus({ group: lab, list, refusal: undefined, nodes, nowIso: "" });
+      const { conditions } = groupStatus({ group: lab, list, rejection: undefined, nodes, nowIso: "" });
       expect(conditions?.map(({ reason, message }) => `${reason} ${message}`)).to.deep.equal([expected]);
     });
 });

@@ -100,7 +100,7 @@ describe("users: the operator with its own permissions, on a real API server", f
       (await agent.find(RESOURCES.secret, inNamespace(USER_ACCOUNTS_SECRET)))?.data?.[USER_ACCOUNTS_KEY],
     );
   const accountOf = async (name: string) => (await list())?.accounts.find((account) => account.name === name);
-  const refusal = (call: Promise<unknown>) => call.then(() => "accepted", describeError);
+  const rejection = (call: Promise<unknown>) => call.then(() => "accepted", describeError);
   const declare = (users: readonly object[]) =>
     admin.apply(
       resourceOfDefinition<AnyObject>(SlurmCluster),
@@ -115,11 +115,11 @@ describe("users: the operator with its own permissions, on a real API server", f
 
   it("rejects invalid and reserved names in the schema", async () => {
     for (const name of ["root", "ceph", "mysql", "systemd-x", "cluster-os-admins"]) {
-      expect(await refusal(add(name))).to.include("reserved for a system user");
-      expect(await refusal(add("fine", { loginName: name }))).to.include("reserved for a system user");
+      expect(await rejection(add(name))).to.include("reserved for a system user");
+      expect(await rejection(add("fine", { loginName: name }))).to.include("reserved for a system user");
     }
     for (const name of ["1ada", "1.b", "a".repeat(32)])
-      expect(await refusal(add(name))).to.include("must start with a lowercase letter");
+      expect(await rejection(add(name))).to.include("must start with a lowercase letter");
   });
 
   it("creates the seeded users, and empties the seed", async () => {
@@ -167,7 +167,7 @@ describe("users: the operator with its own permissions, on a real API server", f
   it("rejects a change of a uid or a login name", async () => {
     await add("eve_", { uid: 3000 });
     const patch = (name: string, spec: object | null) =>
-      refusal(admin.patch(USERS, clusterUserObject(name, {}).metadata, { spec }));
+      rejection(admin.patch(USERS, clusterUserObject(name, {}).metadata, { spec }));
     for (const spec of [{ uid: 3001 }, { uid: null }, null])
       expect(await patch("eve_", spec)).to.include("uid cannot be");
     expect(await patch("bob", { uid: 3002 })).to.include("uid cannot be");
@@ -211,8 +211,8 @@ describe("users: the operator with its own permissions, on a real API server", f
   });
 
   it("publishes a group, and a user who is added again is no member", async () => {
-    expect(await refusal(admin.create(GROUPS, clusterGroupObject("sudo")))).to.include("reserved");
-    expect(await refusal(admin.create(GROUPS, clusterGroupObject("a.b")))).to.include("a group name must");
+    expect(await rejection(admin.create(GROUPS, clusterGroupObject("sudo")))).to.include("reserved");
+    expect(await rejection(admin.create(GROUPS, clusterGroupObject("a.b")))).to.include("a group name must");
     await admin.create(GROUPS, clusterGroupObject("lab"));
     await add("emmy", { groups: ["lab", "sudo"] });
     const status = async () => (await admin.get(GROUPS, { name: "lab" })).status;
