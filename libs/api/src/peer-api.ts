@@ -19,7 +19,7 @@ export const JoinCredentialsRequest = z.object({
 });
 export type JoinCredentialsRequest = z.infer<typeof JoinCredentialsRequest>;
 
-/** Body of topic `step-down`: a demoted server asks another server how to leave the control plane. */
+/** Body of topic `step-down`: a demoted server requests instructions from another server for leaving the control plane. */
 export const StepDownRequest = z.object({
   rolesEpoch: z.int().min(0),
   /** `demote` for an orderly demotion, or `set-aside` to archive the state of an incomplete promotion. */

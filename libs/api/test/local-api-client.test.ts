@@ -25,8 +25,8 @@ describe("LocalApiClient", () => {
     await rm(directory, { recursive: true });
   });
 
-  async function listen(answer: RequestListener, timeoutMs = 8000): Promise<LocalApiClient> {
-    const listening = createServer(answer);
+  async function listen(handler: RequestListener, timeoutMs = 8000): Promise<LocalApiClient> {
+    const listening = createServer(handler);
     server = listening;
     await new Promise<void>((done) => listening.listen(socketPath, done));
     return new LocalApiClient({ socketPath, rootSocketPath: socketPath, timeoutMs });
@@ -50,14 +50,14 @@ describe("LocalApiClient", () => {
   });
 
   it("sends a body as JSON", async () => {
-    const answer = { certificatePem: "c", caPem: "a", server: "s", nodeName: "n", expiresAt: 1 };
+    const certificate = { certificatePem: "c", caPem: "a", server: "s", nodeName: "n", expiresAt: 1 };
     const client = await listen((request, response) => {
       void text(request).then((body) => {
         expect(JSON.parse(body)).to.deep.equal({ csrPem: "x" });
-        response.end(JSON.stringify(answer));
+        response.end(JSON.stringify(certificate));
       });
     });
-    expect(await client.agentCertificate({ csrPem: "x" })).to.deep.equal(answer);
+    expect(await client.agentCertificate({ csrPem: "x" })).to.deep.equal(certificate);
   });
 
   it("reports that bootstrap is not running, and what to check", async () => {

@@ -28,11 +28,11 @@ describe("findEndpoint", () => {
   ];
   for (const [method, path, access, status, error, endpoints] of rejected) {
     it(`rejects ${method} ${path} for ${access} with ${status}, and lists the endpoints`, () => {
-      const refusal = findEndpoint(method, path, access);
-      if (typeof refusal === "string") throw new Error(`found ${refusal}`);
-      expect(refusal.status).to.equal(status);
-      expect(refusal.problem.error).to.match(error);
-      expect(refusal.problem.endpoints).to.deep.equal(endpoints);
+      const rejection = findEndpoint(method, path, access);
+      if (typeof rejection === "string") throw new Error(`found ${rejection}`);
+      expect(rejection.status).to.equal(status);
+      expect(rejection.problem.error).to.match(error);
+      expect(rejection.problem.endpoints).to.deep.equal(endpoints);
     });
   }
 

@@ -38,7 +38,7 @@ import type { SupportReportResponse } from "../support.ts";
 export type LocalApiFailure =
   "not-running" | "no-permission" | "no-answer" | "other-version" | "refused" | "not-yet";
 
-/** A call to bootstrap's local API failed. `reason` is machine-readable, and the message says what to do. */
+/** A call to bootstrap's local API failed. `reason` is machine-readable, and the message gives the remedy. */
 export class LocalApiError extends Error {
   override readonly name = "LocalApiError";
   readonly reason: LocalApiFailure;
@@ -203,14 +203,14 @@ export class LocalApiClient {
     return this.#call(LOCAL_API.supportReport, { body: { node }, signal, timeoutMs: 270_000 });
   }
 
-  async #call<Answer extends z.ZodType>(
-    endpoint: LocalApiEndpoint & { readonly answer: Answer },
+  async #call<Schema extends z.ZodType>(
+    endpoint: LocalApiEndpoint & { readonly answer: Schema },
     options: {
       readonly body?: unknown;
       readonly signal?: AbortSignal | undefined;
       readonly timeoutMs?: number;
     },
-  ): Promise<z.output<Answer>> {
+  ): Promise<z.output<Schema>> {
     const timeoutMs = this.#timeouts.ms(options.timeoutMs ?? this.#timeoutMs);
     const timeout = AbortSignal.timeout(timeoutMs);
     const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout;

@@ -18,7 +18,7 @@ export const EnvironmentImage = z.object({
 });
 export type EnvironmentImage = z.infer<typeof EnvironmentImage>;
 
-/** A local wheel, source archive or packed folder that the command line has copied to the shared file system. */
+/** A local wheel, source archive or packed directory that the command line has copied to the shared file system. */
 export const EnvironmentUpload = z.object({
   sha256: z
     .string()

@@ -56,7 +56,7 @@ export function storageNodeSecretName(nodeName: string): string {
   return `storage-node-${nodeName}`;
 }
 
-/** The Secret that the operator creates empty to ask a monitor for a StorageRecovery. */
+/** The Secret that the operator creates empty to request a StorageRecovery from a monitor. */
 export function storageRecoverySecretName(nodeName: string): string {
   return `storage-recovery-${nodeName}`;
 }
