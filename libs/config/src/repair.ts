@@ -1,5 +1,5 @@
 /**
- * Rewrites a hand-edited file as well-formed YAML. A line's name tells where it belongs even if its indentation is
+ * Rewrites a hand-edited file as well-formed YAML. A line's name shows where it belongs even if its indentation is
  * wrong; only `sshKeys` exists on two levels. Line numbers and the text inside values do not change.
  */
 import { ClusterConfigFile } from "./schema/config-file.ts";
