@@ -8,7 +8,7 @@ import { failure, run, tryRun } from "./run.ts";
 
 /** The block devices to list. */
 export interface DeviceScope {
-  /** Limits the list to these devices. Default: every disk of the machine. */
+  /** Limits the list to these devices. Default: every disk of the host. */
   readonly only?: readonly [string, ...string[]];
   /** The directory with stable names of disks: /dev/disk/by-id. */
   readonly idDirectory: string;
