@@ -30,7 +30,7 @@ export function readChannels(
       return [CONDA_FORGE];
     }
     const problem = channelProblem(channel);
-    if (problem !== undefined) document.refuse(entry, problem);
+    if (problem !== undefined) document.reject(entry, problem);
     return [channel];
   };
   const [own, named] = [listed.flatMap(resolve), ofPackages.flatMap(resolve)];

@@ -27,7 +27,7 @@ export function readDependencies(document: EnvironmentDocument, list: Field | un
     for (const field of fields ?? []) {
       if (field.text === "pip") {
         if (document.text(field.value) === "" && item !== items.at(-1))
-          document.refuse(
+          document.reject(
             field,
             "`- pip:` has no entries; indent its packages below it, or remove the colon",
           );
@@ -36,7 +36,7 @@ export function readDependencies(document: EnvironmentDocument, list: Field | un
       // mamba's platform selectors.
       else if (/^sel\((linux|unix)\)$/.test(field.text)) addConda(field.value);
       else if (!/^sel\((win|osx)\)$/.test(field.text))
-        document.refuse(
+        document.reject(
           field,
           `${quote(field.text)} is followed by a colon; write a package as \`- NAME=VERSION\``,
         );
@@ -48,7 +48,7 @@ export function readDependencies(document: EnvironmentDocument, list: Field | un
 export function addSpec(document: EnvironmentDocument, found: Dependencies, entry: Entry): void {
   const [, channel, spec = entry.text] = /^(\S+)::(.*)$/.exec(entry.text) ?? [];
   const problem = specProblem(spec);
-  if (problem !== undefined) document.refuse(entry, problem);
+  if (problem !== undefined) document.reject(entry, problem);
   if (channel !== undefined) found.channels.push({ ...entry, text: channel });
   // `conda list` gives this build to the packages that pip installed.
   if (spec.endsWith("=pypi_0")) found.pip.push({ ...entry, text: spec.replace(/=+(.*)=pypi_0$/, "==$1") });

@@ -45,14 +45,14 @@ export class EnvironmentDocument {
     if (error === undefined) return;
     this.problems.push(describeSyntaxError(error, this.#document, this.#lines));
     const tab = text.split("\n").findIndex((line) => /^ *\t/.test(line));
-    if (tab >= 0) this.refuse({ line: tab + 1 }, "indent with spaces, not with tabs");
+    if (tab >= 0) this.reject({ line: tab + 1 }, "indent with spaces, not with tabs");
   }
 
   get root(): unknown {
     return this.#document?.contents;
   }
 
-  refuse({ line, within }: Omit<Entry, "text">, message: string): void {
+  reject({ line, within }: Omit<Entry, "text">, message: string): void {
     this.problems.push({ line, message: within === undefined ? message : `${within}: ${message}` });
   }
 
@@ -64,7 +64,7 @@ export class EnvironmentDocument {
       const text = plainText(this.text(key) ?? "");
       const field = { text, line: this.#lineOf(key), value: this.#resolve(value) };
       const first = fields.get(text);
-      if (first) this.refuse(field, `${quote(text)} is already on line ${first.line}; merge the two`);
+      if (first) this.reject(field, `${quote(text)} is already on line ${first.line}; merge the two`);
       else fields.set(text, field);
     }
     return [...fields.values()];
@@ -83,16 +83,16 @@ export class EnvironmentDocument {
   /** Reports an item that is not one line of text. */
   entry(node: unknown): Entry | undefined {
     const entry = { text: plainText(this.text(node) ?? "").replaceAll("\t", " "), line: this.#lineOf(node) };
-    if (!isScalar(node)) this.refuse(entry, "expected `- NAME`; check the colons and the indentation");
+    if (!isScalar(node)) this.reject(entry, "expected `- NAME`; check the colons and the indentation");
     else if (entry.text.length > MAX_ENTRY_LENGTH)
-      this.refuse(entry, `this entry is longer than ${MAX_ENTRY_LENGTH} characters; put one on each line`);
+      this.reject(entry, `this entry is longer than ${MAX_ENTRY_LENGTH} characters; put one on each line`);
     else if (node.type === "PLAIN" && this.#lines.linePos(node.range?.[1] ?? 0).line > entry.line)
-      this.refuse(
+      this.reject(
         entry,
         "this entry continues on the next line; start each entry with `- ` at the same indentation, and end `- pip:` with a colon",
       );
     else if (/[^ -~]/.test(entry.text))
-      this.refuse(entry, "this entry contains a line break or a character that is not ASCII; type it again");
+      this.reject(entry, "this entry contains a line break or a character that is not ASCII; type it again");
     else return entry;
     return undefined;
   }

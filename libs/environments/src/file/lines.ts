@@ -18,7 +18,7 @@ export function formatOf(text: string): "yaml" | "conda" | "pip" {
   return hasBuilds || /^# \$ conda create --name/m.test(text) ? "conda" : "pip";
 }
 
-/** Joins continued lines, and leaves out comments. `place` says where a line of an included file is. */
+/** Joins continued lines, and leaves out comments. `place` locates a line of an included file. */
 export function readLines(
   document: EnvironmentDocument,
   text: string,
@@ -34,12 +34,12 @@ export function readLines(
     const entry = { ...place(at + 2 - parts.length), text: joined };
     parts = [];
     if (joined.length > MAX_ENTRY_LENGTH)
-      document.refuse(
+      document.reject(
         entry,
         `this line is longer than ${MAX_ENTRY_LENGTH} characters; put one package on each`,
       );
     else if (/[^ -~]/.test(joined))
-      document.refuse(entry, "this line contains a character that is not ASCII; type it again");
+      document.reject(entry, "this line contains a character that is not ASCII; type it again");
     else if (joined !== "") entries.push(entry);
   }
   return entries;

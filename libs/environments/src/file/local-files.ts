@@ -1,11 +1,11 @@
-/** The files and folders that an environment file names. The reader opens nothing: its caller supplies them. */
+/** The files and directories that an environment file names. The reader opens nothing: its caller supplies them. */
 import { posix } from "node:path";
 import { unescape } from "node:querystring";
 import type { SoftwareEnvironmentSpec } from "@cluster-os/api";
 
 export type LocalFiles = Pick<SoftwareEnvironmentSpec, "includes" | "uploads">;
 
-/** A file or folder that was not supplied. */
+/** A file or directory that was not supplied. */
 export interface MissingFile {
   readonly path: string;
   readonly kind: "include" | "package";

@@ -44,7 +44,7 @@ export class PipSection {
     for (const entry of entries) {
       const text = withoutHashes(this.#document, withoutComment(entry.text));
       const problem = text === "" ? undefined : this.#addLine({ ...entry, text }, scope);
-      if (problem !== undefined) this.#document.refuse(entry, problem);
+      if (problem !== undefined) this.#document.reject(entry, problem);
     }
   }
 
@@ -86,7 +86,7 @@ export class PipSection {
     if (isConstraint) {
       if (requirement.kind !== "index")
         return "a constraint can only limit versions; move this line to the requirements";
-      // pip refuses the extras that pip-compile writes.
+      // pip rejects the extras that pip-compile writes.
       this.constraints.push(text.replace(/\[.*?\]/, ""));
       return undefined;
     }

@@ -1,4 +1,4 @@
-/** Adapts a file from macOS, Windows or another processor to the nodes. Versions are never loosened. */
+/** Adapts a file from macOS, Windows or another CPU architecture to the nodes. Versions are never loosened. */
 import { packageName } from "./dependencies.ts";
 
 export interface Packages {
@@ -16,7 +16,7 @@ const WINDOWS = names(
   "pywin32|pypiwin32|pywinpty|winpty|wincertstore|windows-curses|twisted-iocpsupport|(console|powershell)-shortcut",
 );
 const MACOS = names("pyobjc(-.*)?|python\\.app|appscript|tensorflow-(metal|deps)|.*-osx-(64|arm64)");
-const OTHER_PROCESSOR = names(".*-linux-(aarch64|ppc64le|s390x)");
+const OTHER_ARCHITECTURE = names(".*-linux-(aarch64|ppc64le|s390x)");
 /** These exist for Linux too, so they only count in an export. */
 const USUALLY_MACOS = names("libcxx|appnope");
 const LINUX = names("-libgcc-mutex|libgcc(-ng)?|ld-impl-linux-64");
@@ -32,7 +32,7 @@ const RENAMED = /^tensorflow[-_](macos|intel)(?![\w-])/i;
 /** `text` is the whole file. What is changed is added to `notes`. */
 export function forLinux(packages: Packages, text: string, notes: string[]): Packages {
   const origin = originOfExport(packages.conda, text);
-  const foreign = [WINDOWS, MACOS, OTHER_PROCESSOR, ...(origin === undefined ? [] : [SUPPORT])];
+  const foreign = [WINDOWS, MACOS, OTHER_ARCHITECTURE, ...(origin === undefined ? [] : [SUPPORT])];
   // pip evaluates markers such as `; sys_platform == "win32"` itself.
   const isDropped = (spec: string): boolean =>
     !spec.includes(";") &&
@@ -60,7 +60,7 @@ function originOfExport(conda: readonly string[], text: string): string | undefi
   const isExport = conda.some((spec) => WITH_BUILD.test(spec) || /^(ncurses|ca-certificates)=/.test(spec));
   if (!isExport || has(/^ld_impl_linux-64$/)) return undefined;
   if (has(WINDOWS)) return "Windows";
-  if (has(OTHER_PROCESSOR)) return "another processor";
+  if (has(OTHER_ARCHITECTURE)) return "another processor";
   // Recent exports from macOS have libgcc too.
   if (has(MACOS) || /^(prefix: +\/(Users|opt\/homebrew)\/|# platform: osx)/m.test(text)) return "macOS";
   if (has(USUALLY_MACOS) && !has(/^(_libgcc_mutex|libgcc-ng)$/)) return "macOS";

@@ -46,18 +46,18 @@ export function readEnvironmentFile(
 ): EnvironmentFileReading {
   const included = (options.includes ?? []).map((file) => file.text).join("");
   if (Buffer.byteLength(text + included) > MAX_ENVIRONMENT_FILE_BYTES)
-    return refusal([{ message: TOO_LARGE }]);
+    return rejection([{ message: TOO_LARGE }]);
   const source = withUnixLineEnds(text);
   const other = otherFileProblem(source);
-  if (other) return refusal([other]);
+  if (other) return rejection([other]);
   const format = formatOf(source);
   const document = new EnvironmentDocument(format === "yaml" ? source : "");
   const { problems, notes, missing } = document;
-  if (problems.length > 0) return refusal(problems);
+  if (problems.length > 0) return rejection(problems);
   const sections = format === "yaml" ? sectionsOfYaml(document) : sectionsOfList(document, source, format);
   const content = contentOf(document, sections, source, options);
-  if (problems.length > 0) return refusal(problems, missing);
-  if (content.request.dependencies.length === 0) return refusal([{ line: 1, message: NO_PACKAGES }]);
+  if (problems.length > 0) return rejection(problems, missing);
+  if (content.request.dependencies.length === 0) return rejection([{ line: 1, message: NO_PACKAGES }]);
   return { ok: true, ...content, missing, notes: [...new Set(notes)].slice(0, MAX_NOTES) };
 }
 
@@ -89,7 +89,7 @@ function contentOf(
   };
 }
 
-function refusal(
+function rejection(
   all: readonly ConfigProblem[],
   missing: readonly MissingFile[] = [],
 ): EnvironmentFileReading {

@@ -1,6 +1,6 @@
 import type { EnvironmentUpload } from "@cluster-os/api";
 
-/** What an environment.yml asks for. Comments, `name`, `prefix` and the encoding do not affect it. */
+/** What an environment.yml requests. Comments, `name`, `prefix` and the encoding do not affect it. */
 export interface EnvironmentRequest {
   /** Names or URLs, highest priority first. Never empty. */
   readonly channels: string[];

@@ -5,7 +5,7 @@ import { urlProblem } from "./urls.ts";
 
 export type Requirement =
   | { readonly kind: "problem"; readonly message: string }
-  /** frozen: `pip freeze` gave the folder in which conda built the package, and no version. */
+  /** frozen: `pip freeze` gave the directory in which conda built the package, and no version. */
   | { readonly kind: "index" | "frozen" | "wheel" | "source"; readonly text: string }
   | { readonly kind: "local"; readonly path: string; readonly textFor: (url: string) => string };
 

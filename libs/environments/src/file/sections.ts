@@ -35,7 +35,7 @@ export function sectionsOfList(
   const dependencies: Dependencies = { conda: [], pip: [], channels: [] };
   for (const entry of readLines(document, text)) {
     if (format === "conda") addSpec(document, dependencies, entry);
-    // pip cannot install Python, but people list it. To conda, ==3.10 would mean 3.10.0.
+    // pip cannot install Python, but users list it. To conda, ==3.10 would mean 3.10.0.
     else if (/^python *[=<>~]/i.test(entry.text))
       addSpec(document, dependencies, { ...entry, text: entry.text.replaceAll(" ", "").replace("==", "=") });
     else dependencies.pip.push(entry);
@@ -51,7 +51,7 @@ export function sectionsOfList(
 function checkUnknownSection(document: EnvironmentDocument, field: Field): void {
   const meant = nearest(field.text, SECTIONS);
   if (field.text === "pip")
-    document.refuse(field, "`pip:` belongs in the list of `dependencies:`; write it there as `- pip:`");
+    document.reject(field, "`pip:` belongs in the list of `dependencies:`; write it there as `- pip:`");
   else if (meant === undefined) document.notes.push(`the section ${quote(field.text)} is ignored`);
-  else document.refuse(field, `unknown section ${quote(field.text)}; did you mean "${meant}"?`);
+  else document.reject(field, `unknown section ${quote(field.text)}; did you mean "${meant}"?`);
 }

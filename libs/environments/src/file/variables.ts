@@ -11,11 +11,11 @@ export function readVariables(
   if (section === undefined || document.items(section).length === 0) return {};
   const fields = document.fields(section.value);
   if (fields === undefined)
-    document.refuse(section, "write each variable as `NAME: value` on an indented line, without a dash");
+    document.reject(section, "write each variable as `NAME: value` on an indented line, without a dash");
   const variables = (fields ?? []).map((field) => {
     const value = document.text(field.value);
     const problem = variableProblem(field.text, value);
-    if (problem !== undefined) document.refuse(field, problem);
+    if (problem !== undefined) document.reject(field, problem);
     else if (/\$[{\w]/.test(value ?? ""))
       document.notes.push(`the value of ${field.text} is used as written: variables in it are not expanded`);
     return [field.text, value ?? ""] as const;

@@ -70,13 +70,13 @@ function variablesEntry(id: string, variables: Variables): CatalogEntry {
 }
 
 function modulefile(name: string, id: string, variables: Variables | undefined, hasDefault: boolean): string {
-  const refuse = (condition: string, why: string): string =>
+  const reject = (condition: string, why: string): string =>
     `if mode() == "load" and ${condition} then LmodError(${luaString(`${name}/${id} ${why}. Check its state with: cluster-os env list`)}) end`;
   return [
     `local prefix = ${luaString(environmentPrefix(id))}`,
     `whatis(${luaString(`Software environment ${name}`)})`,
-    ...(hasDefault ? [] : [refuse("myModuleUsrName() ~= myModuleFullName()", "is not ready on all nodes")]),
-    refuse(variables ? 'not isDir(prefix .. "/conda-meta")' : "true", "is not on this node"),
+    ...(hasDefault ? [] : [reject("myModuleUsrName() ~= myModuleFullName()", "is not ready on all nodes")]),
+    reject(variables ? 'not isDir(prefix .. "/conda-meta")' : "true", "is not on this node"),
     'family("software_environment")',
     'prepend_path("PATH", prefix .. "/bin")',
     'pushenv("CONDA_PREFIX", prefix)',

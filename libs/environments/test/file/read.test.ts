@@ -1,7 +1,7 @@
 import { decodeConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
 import fc from "fast-check";
-import { conda, pip, read, refusal } from "./support.ts";
+import { conda, pip, read, rejection } from "./support.ts";
 
 const FILE = `name: lab
 channels:
@@ -127,14 +127,14 @@ describe("environment.yml", () => {
     ["#".repeat(70_000), /64 KiB/],
   ] as const) {
     it(`explains ${JSON.stringify(text.slice(0, 70))}`, () => {
-      expect(refusal(text)).to.match(expected).and.not.include("secret");
+      expect(rejection(text)).to.match(expected).and.not.include("secret");
     });
   }
 
   it("never throws on a damaged file", () => {
     fc.assert(
       fc.property(fc.nat(FILE.length), fc.nat(20), fc.string(), (at, removed, inserted) => {
-        expect(refusal(FILE.slice(0, at) + inserted + FILE.slice(at + removed))).to.match(
+        expect(rejection(FILE.slice(0, at) + inserted + FILE.slice(at + removed))).to.match(
           /^(accepted|line \d)/,
         );
       }),

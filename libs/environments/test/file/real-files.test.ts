@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { conda, pip, read, refusal } from "./support.ts";
+import { conda, pip, read, rejection } from "./support.ts";
 
 const GIT = "git+https://example.org/org/tool.git@v1";
 const ARCHIVE = "https://example.org/tool/archive/v1.tar.gz";
@@ -34,7 +34,7 @@ describe("pip's sources", () => {
     });
   }
 
-  it("skips an editable folder that was not sent, and gives the command", () => {
+  it("skips an editable directory that was not sent, and gives the command", () => {
     const result = read(pip("-e .", "tqdm"));
     expect(result.pip.requirements).to.deep.equal(["tqdm"]);
     expect(result.notes.join()).to.match(/skipped.*pip install -e \./);
@@ -75,11 +75,11 @@ describe("requirements.txt", () => {
   });
 
   it("names the bad line of an included file, and counts that file towards the limit", () => {
-    expect(refusal(pip("-r a.txt"), including({ "a.txt": "a\nb=1" }))).to.match(
+    expect(rejection(pip("-r a.txt"), including({ "a.txt": "a\nb=1" }))).to.match(
       /^line 3: a.txt, line 2: .*two equals/,
     );
-    expect(refusal("-c a.txt", including({ "a.txt": GIT }))).to.include("only limit versions");
-    expect(refusal("-r a.txt", including({ "a.txt": "#".repeat(65_536) }))).to.include("64 KiB");
+    expect(rejection("-c a.txt", including({ "a.txt": GIT }))).to.include("only limit versions");
+    expect(rejection("-r a.txt", including({ "a.txt": "#".repeat(65_536) }))).to.include("64 KiB");
   });
 });
 

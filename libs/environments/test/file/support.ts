@@ -11,7 +11,7 @@ export function read(text: string, options?: EnvironmentFileOptions) {
   return { ...reading.request, notes: reading.notes };
 }
 
-export function refusal(text: string, options?: EnvironmentFileOptions): string {
+export function rejection(text: string, options?: EnvironmentFileOptions): string {
   const reading = readEnvironmentFile(text, options);
   return reading.ok ? "accepted" : reading.message;
 }
