@@ -68,7 +68,7 @@ const SERVER: Tree = {
 describe("a host's hardware", () => {
   let root: string;
 
-  beforeEach(async () => (root = await mkdtemp(join(tmpdir(), "machine-"))));
+  beforeEach(async () => (root = await mkdtemp(join(tmpdir(), "host-"))));
   afterEach(() => rm(root, { recursive: true }));
 
   async function writeTree(tree: Tree): Promise<void> {
