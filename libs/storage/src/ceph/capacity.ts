@@ -1,4 +1,4 @@
-/** How much a set of disks can hold, given that each copy of a file is on a different host. */
+/** How much a set of disks can hold, given that each replica of a file is on a different host. */
 
 export const MAX_REPLICAS = 3;
 const MIN_DATA_PGS = 32;

@@ -6,7 +6,7 @@
 import { pgIs } from "./health.ts";
 import { cephCommand, type CephCommand, type CephSnapshot } from "./output.ts";
 
-/** Longer than a lease's renewal and its report, so that a release without the fault recovers by itself. */
+/** Longer than a lease's renewal and its report, so that a release without the fault recovers automatically. */
 export const LAGGY_LIMIT_MS = 8_000;
 
 /** Makes each OSD with such a group exit. systemd starts it again. */

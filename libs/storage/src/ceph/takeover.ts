@@ -25,7 +25,7 @@ export interface TakeoverPlan {
   readonly lost: readonly string[];
 }
 
-/** For a cluster without a quorum. It refuses while there is a way that gives up less. */
+/** For a cluster without a quorum. Rejects the takeover while there is a way that loses less. */
 export function planTakeover({
   desired,
   alive,

@@ -33,44 +33,44 @@ export function planCreation(seen: Observations, rng: Rng): Decision {
     const message = `waiting for ${listNames(unknown)} to report whether they hold an earlier file system. ${SKIP_HINT}`;
     return { state, recoverFrom, wait: { reason: "WaitingForNodes", message } };
   }
-  const [founder] = nodes
+  const [initialNode] = nodes
     .filter((node) => canStore(node, undefined))
     .filter(canMount)
     .toSorted(byPreference);
-  if (!founder) {
+  if (!initialNode) {
     const message =
       "no node can store data; one must be up, have the package cluster-os-storage and free disk space, hold no " +
       "other Ceph data, and be allowed by spec.nodeSelector and its own spec.roles";
     return { state, recoverFrom, wait: { reason: "NoStorageNode", message } };
   }
-  const peer = { name: founder.name, address: founder.address };
+  const peer = { name: initialNode.name, address: initialNode.address };
   const osd = { uuid: generateUuid(rng), key: generateCephKey(rng) };
   return {
     state: {
       version: 1,
       fsid: generateUuid(rng),
       revision: 1,
-      founder: founder.name,
+      founder: initialNode.name,
       monitorKey: generateCephKey(rng),
       monitors: [peer],
       formerMonitors: [],
       members: [{ ...peer, clientKey: generateCephKey(rng), osd, state: "active" }],
     },
-    events: [{ type: "Normal", reason: "Creating", note: `creating the file system on ${founder.name}` }],
+    events: [{ type: "Normal", reason: "Creating", note: `creating the file system on ${initialNode.name}` }],
   };
 }
 
-/** Whether the founder will never finish, and nothing is hidden by starting again elsewhere. */
+/** Whether the initial node will never finish, and nothing is hidden by starting again elsewhere. */
 export function isCreationAbandoned(state: PlacementState, seen: Observations): boolean {
   const { founder: name, fsid } = state;
   if (name === undefined) return false;
   if (seen.nodes.some((node) => node.name !== name && node.storage?.fsid === fsid)) return false;
   if (seen.revoked.has(name) || seen.deleted.has(name)) return true;
-  const founder = seen.node(name);
-  if (!founder) return seen.hasLasted("missing", name);
-  if (founder.storage?.cluster?.created && founder.storage.fsid === fsid) return false;
-  if (founder.membership !== "member" || hasForeignData(founder, fsid)) return true;
-  return seen.hasLasted("down", name) && (founder.storage?.fsid === undefined || seen.skipsWait);
+  const initialNode = seen.node(name);
+  if (!initialNode) return seen.hasLasted("missing", name);
+  if (initialNode.storage?.cluster?.created && initialNode.storage.fsid === fsid) return false;
+  if (initialNode.membership !== "member" || hasForeignData(initialNode, fsid)) return true;
+  return seen.hasLasted("down", name) && (initialNode.storage?.fsid === undefined || seen.skipsWait);
 }
 
 /** The file systems that nodes hold or mount, the one with the most data-holding nodes first. */

@@ -109,7 +109,7 @@ function startRemovals(members: Members, context: Context): Members {
   });
 }
 
-/** Every write waits for its slowest copy. A WiFi node stays if it was given a disk, or if most of the capacity would go. */
+/** Every write waits for its slowest replica. A WiFi node stays if it was given a disk, or if most of the capacity would go. */
 function isSpareOnWifi(
   { name, disks = [] }: StorageMember,
   members: Members,

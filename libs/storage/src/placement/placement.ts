@@ -40,7 +40,7 @@ export interface PlacementWait {
 export interface Decision {
   /** The same object as the input's if nothing changed. */
   readonly state: PlacementState | undefined;
-  /** Nodes to ask for the keys and the membership that they have stored. */
+  /** Nodes to query for the keys and the membership that they have stored. */
   readonly recoverFrom?: readonly string[];
   readonly wait?: PlacementWait;
   readonly events?: readonly PlacementEvent[];

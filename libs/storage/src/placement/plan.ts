@@ -57,7 +57,7 @@ function evolve(state: PlacementState, seen: Observations, rng: Rng): PlacementS
   if (!cluster) return { ...state, members: [...remaining] };
   const clients = withdrawDeleted(addClients(remaining, seen, rng), seen);
   if (!cluster.created && state.founder !== undefined) return { ...state, members: [...clients] };
-  const { founder: _, ...founded } = state;
+  const { founder: _, ...created } = state;
   const members = planOsds(planDisks(clients, seen.nodes, cluster.osds), {
     seen,
     cluster,
@@ -65,5 +65,5 @@ function evolve(state: PlacementState, seen: Observations, rng: Rng): PlacementS
     monitors: state.monitors,
     rng,
   });
-  return { ...founded, members: [...members], ...planMonitors(state, members, cluster, seen) };
+  return { ...created, members: [...members], ...planMonitors(state, members, cluster, seen) };
 }

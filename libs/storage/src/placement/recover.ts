@@ -10,21 +10,21 @@ export function recoverLostState(seen: Observations, fsid: string): Decision | "
   const responses = responsesFor(seen, fsid);
   // Monitors are bound to their addresses. A node that has a new one came from another cluster, by a merge.
   const [usable] = responses.filter(
-    ({ node, answer }) => !answer.desired || answer.desired.node.address === node.address,
+    ({ node, recovery }) => !recovery.desired || recovery.desired.node.address === node.address,
   );
   if (!usable) return responses.length > 0 ? "other-cluster" : undefined;
-  return adopt(seen, usable.node, usable.answer);
+  return adopt(seen, usable.node, usable.recovery);
 }
 
 /** Adopts a newer revision of the same file system, from a node that proves with the monitors' key that it is one. */
 export function recoverNewerState(state: PlacementState, seen: Observations): Decision | undefined {
   const newer = responsesFor(seen, state.fsid).find(
-    ({ answer }) =>
-      answer.monitorKey === state.monitorKey &&
-      answer.desired?.takeover?.id === state.takeover?.id &&
-      revisionOf(answer) > state.revision,
+    ({ recovery }) =>
+      recovery.monitorKey === state.monitorKey &&
+      recovery.desired?.takeover?.id === state.takeover?.id &&
+      revisionOf(recovery) > state.revision,
   );
-  return newer?.answer.desired?.members && adopt(seen, newer.node, newer.answer);
+  return newer?.recovery.desired?.members && adopt(seen, newer.node, newer.recovery);
 }
 
 /** The nodes that have stored a later revision than the operator knows. */
@@ -40,21 +40,21 @@ export function nodesAhead(state: PlacementState, nodes: readonly StorageNode[])
 function responsesFor(
   seen: Observations,
   fsid: string,
-): readonly { node: StorageNode; answer: StorageRecovery }[] {
+): readonly { node: StorageNode; recovery: StorageRecovery }[] {
   return seen.nodes
     .flatMap((node) => {
-      const answer = seen.recoveries.get(node.name);
-      return answer?.fsid === fsid && node.storage?.fsid === fsid ? [{ node, answer }] : [];
+      const recovery = seen.recoveries.get(node.name);
+      return recovery?.fsid === fsid && node.storage?.fsid === fsid ? [{ node, recovery }] : [];
     })
-    .toSorted((left, right) => revisionOf(right.answer) - revisionOf(left.answer));
+    .toSorted((left, right) => revisionOf(right.recovery) - revisionOf(left.recovery));
 }
 
-function revisionOf(answer: StorageRecovery): number {
-  return answer.desired?.revision ?? 0;
+function revisionOf(recovery: StorageRecovery): number {
+  return recovery.desired?.revision ?? 0;
 }
 
-function adopt(seen: Observations, node: StorageNode, answer: StorageRecovery): Decision | undefined {
-  const { fsid, monitorKey, desired } = answer;
+function adopt(seen: Observations, node: StorageNode, recovery: StorageRecovery): Decision | undefined {
+  const { fsid, monitorKey, desired } = recovery;
   // With the key alone, the monitors are those that nodes report. Ceph's first report then adds the OSDs.
   const reported = seen.nodes
     .filter(({ storage }) => storage?.fsid === fsid && storage.monitor !== undefined)
@@ -70,7 +70,7 @@ function adopt(seen: Observations, node: StorageNode, answer: StorageRecovery): 
   const state: PlacementState = {
     version: 1,
     fsid,
-    revision: desired ? revisionOf(answer) : nextRevision,
+    revision: desired ? revisionOf(recovery) : nextRevision,
     ...(desired?.takeover && { takeover: desired.takeover }),
     monitorKey,
     monitors,

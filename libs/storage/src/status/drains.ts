@@ -12,7 +12,7 @@ export function withDrains(
   const drained = involved.filter((entry) => nodeOf(entry)?.isDrained);
   return entries.map((entry) => {
     if (!involved.includes(entry)) return entry;
-    // Once a drained node is off, Ceph's own verdict covers it.
+    // Once a drained node is off, Ceph's own check covers it.
     const mustWait = nodeOf(entry)?.isUp && drained.some((other) => other !== entry && nodeOf(other)?.isUp);
     return { ...entry, drained: drained.includes(entry), okToStop: entry.okToStop && !mustWait };
   });

@@ -125,8 +125,8 @@ function ready(
     return { status: "False", reason: "Disabled", message: "spec.disabled is set; the data is kept" };
   if (wait) return { status: "False", ...wait };
   if (!state || state.founder !== undefined) {
-    const founder = nodes.find(({ name }) => name === state?.founder);
-    const problem = founder?.isUp === false ? "the node is down" : founder?.storage?.message;
+    const initialNode = nodes.find(({ name }) => name === state?.founder);
+    const problem = initialNode?.isUp === false ? "the node is down" : initialNode?.storage?.message;
     const message = `creating the file system on ${state?.founder ?? "a node"}${problem ? `: ${problem}` : ""}`;
     return { status: "False", reason: "Creating", message };
   }

@@ -24,7 +24,7 @@ describe("storage placement", function () {
         previous: model.status,
         state: model.state,
         wait: undefined,
-        nodes: [...model.machines.values()].map(({ node }) => node),
+        nodes: [...model.hosts.values()].map(({ node }) => node),
         wallTime,
         maxReportAgeMs,
       }).status;
@@ -113,8 +113,8 @@ describe("storage placement", function () {
     it("creates it on another node if the first one died before it wrote anything", () => {
       const model = new Model("ab").run(5).power("a", false).run(500);
       expect(model.ceph).to.equal(undefined);
-      expect([model.run(200).storing, model.foundings]).to.deep.equal(["b", 1]);
-      expect([model.power("a", true).run(60).storing, model.foundings]).to.deep.equal(["ab", 1]);
+      expect([model.run(200).storing, model.creations]).to.deep.equal(["b", 1]);
+      expect([model.power("a", true).run(60).storing, model.creations]).to.deep.equal(["ab", 1]);
     });
 
     it("passes the size limits on, and keeps all data while disabled", () => {
@@ -299,7 +299,7 @@ describe("storage placement", function () {
       const { model, restore, before } = withSnapshotBeforePackage();
       restore().run(60);
       expect(model.state).to.deep.equal(before);
-      expect([model.foundings, model.condition("Ready")?.status]).to.deep.equal([1, "True"]);
+      expect([model.creations, model.condition("Ready")?.status]).to.deep.equal([1, "True"]);
     });
 
     it("waits for as long as it takes for nodes that may hold data", () => {
@@ -350,7 +350,7 @@ describe("storage placement", function () {
       const before = model.run(100).state;
       expect(restore().state?.fsid).not.to.equal(before?.fsid);
       expect(model.run(60).state).to.deep.equal(before);
-      expect(model.foundings).to.equal(1);
+      expect(model.creations).to.equal(1);
     });
 
     it("does not adopt from a node that a merge has given a new address", () => {
@@ -389,7 +389,7 @@ describe("storage placement", function () {
       for (const name of "abcde") model.change(name, { isSelected: true }).power(name, true).isApiUp = true;
       model.run(1500);
       const result = [
-        model.foundings,
+        model.creations,
         model.storing,
         model.monitors.length,
         model.condition("Redundant")?.status,

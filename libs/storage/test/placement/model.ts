@@ -24,7 +24,7 @@ export const GIB = 2 ** 30;
 const STEP_MS = 5000;
 const COPY_MS = 30_000;
 
-export interface Machine {
+export interface Host {
   /** What the API shows. It changes only while the node and the API are up. */
   node: StorageNode;
   isOn: boolean;
@@ -53,26 +53,26 @@ export class Model {
   state: PlacementState | undefined;
   status: SharedFilesystemStatus | undefined;
   ceph: Ceph | undefined;
-  foundings = 0;
+  creations = 0;
   usedBytes = 1.5 * GIB;
   readonly events: PlacementEvent[] = [];
-  readonly machines = new Map<string, Machine>();
+  readonly hosts = new Map<string, Host>();
   readonly revoked = new Set<string>();
   readonly deleted = new Set<string>();
   #timers = NO_TIMERS;
   #secrets: readonly StorageNodeSpec[] = [];
-  #asked: readonly string[] = [];
+  #queried: readonly string[] = [];
   readonly #rng = seededRng(1);
 
   constructor(names = "") {
     for (const name of names) this.add(name);
   }
 
-  add(name: string, node: Partial<StorageNode> = {}, machine: Partial<Machine> = {}): this {
-    this.machines.set(name, {
+  add(name: string, node: Partial<StorageNode> = {}, host: Partial<Host> = {}): this {
+    this.hosts.set(name, {
       node: {
         name,
-        address: `10.86.0.${this.machines.size + 1}`,
+        address: `10.86.0.${this.hosts.size + 1}`,
         membership: "member",
         isUp: true,
         hasEverReported: true,
@@ -88,13 +88,13 @@ export class Model {
       isOsdBroken: false,
       isMonitorBroken: false,
       availableBytes: 100 * GIB,
-      ...machine,
+      ...host,
     });
     return this;
   }
 
-  at(name: string): Machine {
-    return this.machines.get(name)!;
+  at(name: string): Host {
+    return this.hosts.get(name)!;
   }
 
   change(name: string, node: Partial<StorageNode>): this {
@@ -115,7 +115,7 @@ export class Model {
 
   restartOperator(): this {
     this.#timers = NO_TIMERS;
-    this.#asked = [];
+    this.#queried = [];
     this.deleted.clear();
     return this;
   }
@@ -124,11 +124,11 @@ export class Model {
   snapshot(): () => Model {
     const { state, status } = this;
     const secrets = this.#secrets;
-    const nodes = new Map([...this.machines].map(([name, { node }]) => [name, node]));
+    const nodes = new Map([...this.hosts].map(([name, { node }]) => [name, node]));
     return () => {
       [this.state, this.status, this.#secrets] = [state, status, secrets];
-      for (const [name, machine] of this.machines)
-        machine.node = nodes.get(name) ?? { ...machine.node, storage: undefined, hasEverReported: false };
+      for (const [name, host] of this.hosts)
+        host.node = nodes.get(name) ?? { ...host.node, storage: undefined, hasEverReported: false };
       // The operator gets to see the restored statuses before any node has reported.
       this.restartOperator().#operate();
       return this;
@@ -163,7 +163,7 @@ export class Model {
       const leader = this.#quorum()[0];
       if (leader !== undefined) this.#lead(this.at(leader).desired);
       if (!this.isApiUp) continue;
-      for (const machine of this.machines.values()) this.#report(machine);
+      for (const host of this.hosts.values()) this.#report(host);
       this.#operate();
     }
     return this;
@@ -171,21 +171,21 @@ export class Model {
 
   #deliver(): void {
     for (const spec of this.#secrets) {
-      const machine = this.at(spec.node.name);
-      if (machine.isOn && mayReplaceDesired(machine.desired, spec, machine.fsid)) machine.desired = spec;
+      const host = this.at(spec.node.name);
+      if (host.isOn && mayReplaceDesired(host.desired, spec, host.fsid)) host.desired = spec;
     }
   }
 
   #found(): void {
-    for (const [name, machine] of this.machines) {
-      const { desired } = machine;
-      if (!machine.isOn || !desired) continue;
-      if (desired.founder === name && machine.fsid === undefined) {
-        this.foundings += 1;
+    for (const [name, host] of this.hosts) {
+      const { desired } = host;
+      if (!host.isOn || !desired) continue;
+      if (desired.founder === name && host.fsid === undefined) {
+        this.creations += 1;
         this.ceph = { fsid: desired.fsid, monitors: new Set([name]), osds: new Map(), clients: new Map() };
       }
-      if (desired.osd ?? desired.monitorKey) machine.fsid ??= desired.fsid;
-      if (machine.fsid === desired.fsid) machine.monitorKey = desired.monitorKey ?? machine.monitorKey;
+      if (desired.osd ?? desired.monitorKey) host.fsid ??= desired.fsid;
+      if (host.fsid === desired.fsid) host.monitorKey = desired.monitorKey ?? host.monitorKey;
     }
   }
 
@@ -277,10 +277,10 @@ export class Model {
     };
   }
 
-  #report(machine: Machine): void {
-    const { node, isOn, desired, fsid, availableBytes } = machine;
-    machine.node = { ...node, isUp: isOn && node.membership !== "left" };
-    if (!isOn || !machine.hasPackage) return;
+  #report(host: Host): void {
+    const { node, isOn, desired, fsid, availableBytes } = host;
+    host.node = { ...node, isUp: isOn && node.membership !== "left" };
+    if (!isOn || !host.hasPackage) return;
     const storage = {
       mount: { state: "Starting" as const },
       availableBytes,
@@ -291,28 +291,36 @@ export class Model {
       ...(this.ceph?.monitors.has(node.name) && { monitor: "InQuorum" as const }),
       ...(this.#quorum()[0] === node.name && desired && { cluster: this.#clusterReport(desired) }),
     };
-    machine.node = { ...machine.node, hasEverReported: true, storage };
+    host.node = { ...host.node, hasEverReported: true, storage };
   }
 
-  #answers(): Map<string, StorageRecovery> {
-    const answers = new Map<string, StorageRecovery>();
-    for (const name of this.#asked) {
+  #recoveries(): Map<string, StorageRecovery> {
+    const recoveries = new Map<string, StorageRecovery>();
+    for (const name of this.#queried) {
       const { isOn, fsid, monitorKey, desired } = this.at(name);
       if (isOn && fsid && monitorKey && (!desired || desired.monitorKey))
-        answers.set(name, { fsid, monitorKey, ...(desired && { desired }) });
+        recoveries.set(name, { fsid, monitorKey, ...(desired && { desired }) });
     }
-    return answers;
+    return recoveries;
   }
 
   #operate(): void {
     const { spec, skipsWait, revoked, deleted, now } = this;
-    const nodes = [...this.machines.values()].filter(({ isListed }) => isListed).map(({ node }) => node);
+    const nodes = [...this.hosts.values()].filter(({ isListed }) => isListed).map(({ node }) => node);
     const common = { spec, nodes, wallTime: now };
-    const input = { ...common, skipsWait, revoked, deleted, now, patience: 1, recoveries: this.#answers() };
+    const input = {
+      ...common,
+      skipsWait,
+      revoked,
+      deleted,
+      now,
+      patience: 1,
+      recoveries: this.#recoveries(),
+    };
     const placement = planPlacement({ ...input, state: this.state, timers: this.#timers }, this.#rng);
     const { state, wait } = placement;
     if (state && state !== this.state) this.#check(state);
-    [this.state, this.#timers, this.#asked] = [state, placement.timers, placement.recoverFrom ?? []];
+    [this.state, this.#timers, this.#queried] = [state, placement.timers, placement.recoverFrom ?? []];
     this.events.push(...(placement.events ?? []));
     if (state) this.#secrets = nodeSpecsOf(state, spec);
     this.status = planFilesystemStatus({
