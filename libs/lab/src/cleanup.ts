@@ -7,14 +7,14 @@ export interface Leftovers {
   /** Existing cgroups, without their descendants. */
   readonly cgroups: readonly string[];
   readonly namespaces: readonly string[];
-  readonly folders: readonly string[];
+  readonly directories: readonly string[];
 }
 
 export type CleanupAction =
   | { readonly kind: "kill"; readonly pids: readonly number[] }
   | { readonly kind: "remove-cgroup"; readonly path: string }
   | { readonly kind: "remove-namespace"; readonly namespace: string }
-  | { readonly kind: "remove-folder"; readonly path: string };
+  | { readonly kind: "remove-directory"; readonly path: string };
 
 /**
  * Plans the next cleanup step. Call it repeatedly until the plan is empty. While any process is alive, the plan only kills: a
@@ -28,7 +28,7 @@ export function planCleanup(found: Leftovers): CleanupAction[] {
     ...sorted(found.cgroups).map((path) => ({ kind: "remove-cgroup", path }) as const),
     ...sorted(found.namespaces).map((namespace) => ({ kind: "remove-namespace", namespace }) as const),
     // The directory goes last, because its records locate everything else.
-    ...sorted(found.folders).map((path) => ({ kind: "remove-folder", path }) as const),
+    ...sorted(found.directories).map((path) => ({ kind: "remove-directory", path }) as const),
   ];
 }
 

@@ -2,14 +2,14 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { planCleanup, type CleanupAction, type Leftovers } from "../src/cleanup.ts";
 
-const NOTHING: Leftovers = { processes: [], cgroups: [], namespaces: [], folders: [] };
+const NOTHING: Leftovers = { processes: [], cgroups: [], namespaces: [], directories: [] };
 
 describe("planCleanup", () => {
   const cases: { name: string; found: Partial<Leftovers>; expected: CleanupAction[] }[] = [
     { name: "plans nothing if there are no leftovers", found: {}, expected: [] },
     {
       name: "kills each process once, and does nothing else while any is alive",
-      found: { processes: [10, 11, 10], cgroups: ["/c/memory/cos-lab-m1"], folders: ["/state/lab"] },
+      found: { processes: [10, 11, 10], cgroups: ["/c/memory/cos-lab-m1"], directories: ["/state/lab"] },
       expected: [{ kind: "kill", pids: [10, 11] }],
     },
     {
@@ -17,20 +17,20 @@ describe("planCleanup", () => {
       found: {
         cgroups: ["/c/memory/cos-lab-m1", "/c/cpu/cos-lab-m1", "/c/cpu/cos-lab-m1"],
         namespaces: ["cos-lab-m1", "cos-lab-fabric"],
-        folders: ["/state/lab"],
+        directories: ["/state/lab"],
       },
       expected: [
         { kind: "remove-cgroup", path: "/c/cpu/cos-lab-m1" },
         { kind: "remove-cgroup", path: "/c/memory/cos-lab-m1" },
         { kind: "remove-namespace", namespace: "cos-lab-fabric" },
         { kind: "remove-namespace", namespace: "cos-lab-m1" },
-        { kind: "remove-folder", path: "/state/lab" },
+        { kind: "remove-directory", path: "/state/lab" },
       ],
     },
     {
       name: "removes the directory of a launcher that died before it recorded anything",
-      found: { folders: ["/state/lab"] },
-      expected: [{ kind: "remove-folder", path: "/state/lab" }],
+      found: { directories: ["/state/lab"] },
+      expected: [{ kind: "remove-directory", path: "/state/lab" }],
     },
   ];
   for (const { name, found, expected } of cases) {
@@ -47,7 +47,7 @@ describe("planCleanup", () => {
         paths,
         fc.array(pids, { maxLength: 4 }),
         (processes, cgroups, namespaces, lateStarts) => {
-          let found: Leftovers = { processes, cgroups, namespaces, folders: ["/state"] };
+          let found: Leftovers = { processes, cgroups, namespaces, directories: ["/state"] };
           const pending = [...lateStarts];
           let passes = 0;
           for (let plan = planCleanup(found); plan.length > 0; plan = planCleanup(found)) {
@@ -57,7 +57,7 @@ describe("planCleanup", () => {
               if (action.kind !== "kill") expect(found.processes).to.deep.equal([]);
               found = without(found, action);
             }
-            if (found.folders.length > 0)
+            if (found.directories.length > 0)
               found = { ...found, processes: [...found.processes, ...(pending.pop() ?? [])] };
           }
           expect(found).to.deep.equal(NOTHING);
@@ -75,7 +75,7 @@ function without(found: Leftovers, action: CleanupAction): Leftovers {
       return { ...found, cgroups: found.cgroups.filter((path) => path !== action.path) };
     case "remove-namespace":
       return { ...found, namespaces: found.namespaces.filter((name) => name !== action.namespace) };
-    case "remove-folder":
-      return { ...found, folders: found.folders.filter((path) => path !== action.path) };
+    case "remove-directory":
+      return { ...found, directories: found.directories.filter((path) => path !== action.path) };
   }
 }

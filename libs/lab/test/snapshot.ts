@@ -76,6 +76,6 @@ export async function hostSnapshot(): Promise<object> {
     hostname: await setting("kernel/hostname"),
     corePattern: await setting("kernel/core_pattern"),
     forwarding: await setting("net/ipv4/ip_forward"),
-    namespaceFolder: (await readFile("/proc/self/mountinfo", "utf8")).includes(" /run/netns "),
+    namespaceDirectory: (await readFile("/proc/self/mountinfo", "utf8")).includes(" /run/netns "),
   };
 }

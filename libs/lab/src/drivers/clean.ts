@@ -68,7 +68,7 @@ async function observeMachine(names: LabNames, store: LabStore, number: number):
     ],
     cgroups,
     namespaces,
-    folders: [],
+    directories: [],
   };
 }
 
@@ -93,7 +93,7 @@ async function observeLab(names: LabNames, store: LabStore): Promise<Leftovers> 
     ],
     cgroups: [...machines.flatMap((machine) => machine.cgroups), ...strayCgroups],
     namespaces,
-    folders: (await store.exists()) ? [store.directory] : [],
+    directories: (await store.exists()) ? [store.directory] : [],
   };
 }
 
@@ -119,7 +119,7 @@ async function perform(action: CleanupAction): Promise<void> {
       return removeCgroup(action.path);
     case "remove-namespace":
       return removeNamespace(action.namespace);
-    case "remove-folder":
+    case "remove-directory":
       return removeDirectory(action.path);
     default:
       action satisfies never;

@@ -23,15 +23,15 @@ export async function readJournalOfDisk(
   return readJournalOf(await extractJournal(tools, paths), args, options);
 }
 
-async function extractJournal(tools: Tools, { directory: folder, image }: MachinePaths): Promise<string> {
-  await using _lock = await acquireLock(`journal ${folder}`, {
+async function extractJournal(tools: Tools, { directory, image }: MachinePaths): Promise<string> {
+  await using _lock = await acquireLock(`journal ${directory}`, {
     what: "the journal of the machine's disk",
     timeoutMs: 120_000,
   });
-  const extracted = join(folder, "journal");
+  const extracted = join(directory, "journal");
   if (!(await pathExists(image))) return extracted;
   if ((await modifiedMs(extracted)) > (await modifiedMs(image))) return extracted;
-  const draft = await mkdtemp(join(folder, "journal-draft."));
+  const draft = await mkdtemp(join(directory, "journal-draft."));
   try {
     const disk = join(draft, "disk.raw");
     await runTool(tools, ["qemu-img", "convert", "-O", "raw", image, disk]);

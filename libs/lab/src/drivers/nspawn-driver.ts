@@ -53,7 +53,7 @@ export class NspawnDriver implements MachineDriver {
 
   async requestStop(number: number): Promise<void> {
     const supervisor = (await this.#store.readMachine(number))?.supervisor;
-    // systemd-nspawn turns this into the signal that asks a machine's systemd to power off.
+    // systemd-nspawn turns this into the signal that makes a machine's systemd power off.
     const nspawn = supervisor === undefined ? undefined : await findNspawn(supervisor.pid);
     if (nspawn !== undefined) signalProcess(nspawn, "SIGTERM");
   }
