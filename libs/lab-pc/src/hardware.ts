@@ -40,7 +40,7 @@ export function qemuCommand(hardware: Hardware, env: NodeJS.ProcessEnv): readonl
   const { name, port, disk, variables, serialLog, qmpSocket, stick, first, seed } = hardware;
   return [
     ...["qemu-system-x86_64", "-name", name, "-nodefaults", "-no-user-config"],
-    ...processorAndMemory(env),
+    ...cpuAndMemory(env),
     ...(variables === undefined ? ["-machine", "q35"] : secureBoot(variables)),
     ...["-device", "VGA", "-display", "none", "-qmp", `unix:${qmpSocket},server=on,wait=off`],
     ...["-chardev", `file,id=serial,path=${serialLog},append=on`, "-serial", "chardev:serial"],
@@ -54,7 +54,7 @@ export function qemuCommand(hardware: Hardware, env: NodeJS.ProcessEnv): readonl
   ];
 }
 
-function processorAndMemory(env: NodeJS.ProcessEnv): readonly string[] {
+function cpuAndMemory(env: NodeJS.ProcessEnv): readonly string[] {
   const { accelerator, processors, memoryMib } = machineSizeFrom({
     ...env,
     CLUSTER_OS_VM_MEMORY: env["CLUSTER_OS_VM_MEMORY"] || "4096",
