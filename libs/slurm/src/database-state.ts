@@ -14,7 +14,7 @@ const HEADER = Buffer.concat([uint16(PROTOCOL_VERSION), Buffer.alloc(8)]);
 const NO_LIST = uint32(0xff_ff_ff_fe);
 const UNLIMITED = uint32(0xff_ff_ff_ff);
 
-/** slurmctld exits unless its cluster ID, from 2 to 4095, is the database's. Both get this one, so neither has to ask the other. */
+/** slurmctld exits unless its cluster ID, from 2 to 4095, is the database's. Both get this one, so neither has to query the other. */
 export function managedClusterId(clusterName: string): number {
   return (createHash("sha256").update(clusterName).digest().readUInt32BE() % 4094) + 2;
 }

@@ -21,19 +21,19 @@ cp "$folder/slurm"/*.conf "$root$controller/"
 install "$(dirname "$0")/../../../infra/systemd/libexec/try-slurmctld" "$root/usr/bin/"
 inside env SLURM_SACK_JWKS=$jwks timeout --signal=KILL 60 try-slurmctld $controller >"$seen/tried" 2>&1 && echo accepted >>"$seen/tried"
 controller >"$seen/slurmctld.log" 2>&1 &
-patiently answers
+eventually responds
 # As under systemd, slurmd replaces itself with a new process on reload. Nothing listens on the notification socket.
 env -u SLURM_CONF SLURM_SACK_JWKS=$jwks NOTIFY_SOCKET=/run/nobody chroot "$root" slurmd -v --systemd -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
 unset SLURM_CONF
-patiently idle
+eventually idle
 as_ada() { inside setpriv --reuid=ada --regid=ada --clear-groups --reset-env "$@"; }
 as_ada srun --chdir=/tmp id --user --name >"$seen/user"
 inside groupadd --users ada physics
 has_group() { as_ada srun --quiet --chdir=/tmp id --groups --name | grep physics >"$seen/groups"; }
-patiently has_group
+eventually has_group
 inside sbatch --chdir=/tmp --output=/dev/null --wrap "until [ -e /tmp/last ]; do srun true || exit 1; sleep 0.2; done" >/dev/null
 runs() { inside squeue --noheader --states=R | grep -q .; }
-patiently runs
+eventually runs
 takeovers() { grep --count "Relinquishing control to new" "$seen/$1.log" || true; }
 has_reloaded() { [ "$(takeovers "$1")" -gt "$2" ]; }
 # Looks up the PID in the sandbox's own /proc.
@@ -43,23 +43,23 @@ for step in 2 3 4; do
   of_slurmd=$(takeovers slurmd) of_sackd=$(takeovers sackd)
   inside scontrol reconfigure
   reload sackd
-  patiently has_reloaded slurmd "$of_slurmd"
-  patiently has_reloaded sackd "$of_sackd"
+  eventually has_reloaded slurmd "$of_slurmd"
+  eventually has_reloaded sackd "$of_sackd"
   as_ada srun --chdir=/tmp true && echo $step >>"$seen/steps"
 done
 touch "$root/tmp/last"
 ended() { ! runs; }
-patiently ended
+eventually ended
 inside scontrol show job 2 >"$seen/job"
 
 # Like srun, a client has connected to slurmd but its message is not signed yet. slurmd then reloads and waits for that message.
-patiently idle
+eventually idle
 of_slurmd=$(takeovers slurmd) lines=$(wc -l <"$seen/slurmd.log")
 exec 3<>/dev/tcp/10.99.0.1/6818
 # Connections are accepted in order, so once this command returns, slurmd has accepted the previous one.
 inside scontrol show slurmd >/dev/null
 reload slurmd
 waits() { tail -n "+$((lines + 1))" "$seen/slurmd.log" | grep "waiting on .* active threads"; }
-patiently waits
+eventually waits
 if as_ada sinfo >/dev/null && ! has_reloaded slurmd "$of_slurmd"; then echo meanwhile; else echo "not before it gave up"; fi >"$seen/signed"
 exit 0

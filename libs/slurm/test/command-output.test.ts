@@ -4,7 +4,7 @@ import { parseJobs, parseNodes, SlurmAnswerError, summarise, type NodeView } fro
 import { expect } from "chai";
 
 /** Reads output recorded from SLURM 24.11.5. test/slurmctld.sh produces the same kind of output. */
-const recorded = (name: string): string => readFileSync(join(import.meta.dirname, "answers", name), "utf8");
+const recorded = (name: string): string => readFileSync(join(import.meta.dirname, "recorded", name), "utf8");
 
 describe("the parsers of SLURM's output", () => {
   it("parse a drained node that runs a job", () => {

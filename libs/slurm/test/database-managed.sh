@@ -17,7 +17,7 @@ inside groupadd --force cluster-os-users
 inside useradd --groups cluster-os-users ada
 
 as() { inside setpriv --reuid="$1" --regid="$1" --clear-groups "${@:2}"; }
-slowly() { for _ in 1 2 3 4 5; do (patiently "$@") 2>/dev/null && return; done; patiently "$@"; }
+slowly() { for _ in 1 2 3 4 5; do (eventually "$@") 2>/dev/null && return; done; eventually "$@"; }
 has_failed() { inside scontrol show job "$1" | grep -q JobState=FAILED; }
 run_job() { slowly has_failed "$(as "$1" sbatch --parsable --mem=100M --chdir=/tmp --wrap "exit $2" "${@:3}")"; }
 records() { as ada sacct --allusers --noheader --parsable2 --allocations --format=User,Account,State,ExitCode; }
@@ -31,7 +31,7 @@ begin_slurmctld
 restarting inside slurm-database >"$seen/database.log" 2>&1 &
 restarting as slurm env "${managed[@]}" slurm-accounting >"$seen/accounting.log" 2>&1 &
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
-patiently idle
+eventually idle
 run_job ada 3 --mail-type=END 2>"$seen/with-mail"
 
 # Storage arrives, with the lock and the unfinished data directory of another node.
@@ -41,7 +41,7 @@ exec 8>"$root/shared-root/system/slurm-accounting/lock"
 flock 8
 inside chown -R slurm: /shared-root/system/slurm-accounting
 mount --bind "$root/shared-root" "$root/srv/cluster-os"
-patiently grep -q "another node" "$seen/database.log"
+eventually grep -q "another node" "$seen/database.log"
 ls "$root$data" >"$seen/locked"
 exec 8>&-
 
@@ -80,14 +80,14 @@ slowly has_record 4
 signal_mariadb STOP
 run_job ada 5
 inside scontrol reconfigure || true
-slowly answers
+slowly responds
 run_job ada 6
 signal_mariadb CONT
 slowly has_record 6
 
 # slurmctld compares its cluster ID with the database's.
 inside scontrol reconfigure
-patiently answers
+eventually responds
 records >"$seen/records"
 as bob.kahn seff 2 >"$seen/seff"
 
@@ -114,12 +114,12 @@ is_stored() {
 slowly is_stored
 cat "$state" >/dev/null
 # slurmctld 24.11 can crash on a request that arrives while it starts again. On a node, the fencer then restarts it.
-answers_or_restarts() {
-  answers && return
+responds_or_restarts() {
+  responds && return
   if ! grep --quiet --no-messages ^slurmctld "$root/proc/"[0-9]*/comm; then run_slurmctld & fi
   return 1
 }
-slowly answers_or_restarts
+slowly responds_or_restarts
 slowly knows nobody
 knows nobody >"$seen/added-during-restart"
 exit 0

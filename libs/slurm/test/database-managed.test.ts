@@ -80,7 +80,7 @@ describe("the managed database, with the real SLURM and MariaDB", function () {
       .and.match(/Memory Efficiency: [\d.]+% of 100\.00 MB/);
   });
 
-  it("warns about the missing relay only if a job asks for mail", async () => {
+  it("warns about the missing relay only if a job requests mail", async () => {
     expect(await result("with-mail")).to.include("sbatch: no mail will be sent");
     expect(await result("without-mail")).to.equal("");
   });

@@ -22,31 +22,31 @@ install --owner="$(inside id -u slurm)" --mode=0600 "$folder/slurmdbd.conf" "$ro
 
 inside mariadbd --user=mysql --bind-address=10.99.0.1 >"$seen/mariadb.log" 2>&1 &
 takes_login() { inside mariadb <"$folder/login.sql"; }
-patiently takes_login
+eventually takes_login
 as_slurm() { inside setpriv --reuid=slurm --regid=slurm --clear-groups "$@"; }
 start_slurmdbd() { as_slurm env SLURM_CONF=/var/lib/slurm/database/slurm.conf slurmdbd -D >>"$seen/slurmdbd.log" 2>&1 & }
 start_slurmdbd
 start() { as_slurm start-slurmctld -D >>"$seen/slurmctld.log" 2>&1 & }
 start
-patiently answers
+eventually responds
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
-patiently idle
+eventually idle
 cp "$folder/conf"/* "$root/etc/slurm/"
 has_database() { inside sacctmgr --noheader --parsable2 show cluster; }
-patiently has_database
+eventually has_database
 rm -f "$root/var/lib/slurm/slurmctld/clustername"
 inside scontrol reconfigure
-patiently answers
-patiently idle
+eventually responds
+eventually idle
 inside sbatch --chdir=/tmp --wrap "exit 3" >/dev/null
 ended() { inside sacct --noheader --parsable2 --allocations --format=JobID,State,ExitCode | grep FAILED; }
-patiently ended
+eventually ended
 # A job that finishes while slurmdbd is down is recorded later.
 last=$(cat "$root/run/slurmdbd/slurmdbd.pid") && kill -9 "$last"
 inside sbatch --wait --chdir=/tmp --wrap "exit 4" >/dev/null || true
 start_slurmdbd
 both_ended() { ended && [ "$(ended | wc -l)" = 2 ]; }
-patiently both_ended
+eventually both_ended
 ended >"$seen/ended"
 # A different or recreated database has another ID for the cluster.
 last=$(cat "$root/run/slurmctld/slurmctld.pid") && kill "$last"
@@ -56,5 +56,5 @@ for _ in 1 2; do
   start
   wait -n $! || true
 done &
-patiently answers
+eventually responds
 exit 0

@@ -40,13 +40,13 @@ inside useradd late
 inside groupadd --gid 20000 --users ada,ada.lovelace,late physics
 slowly knows 'physics|ada.lovelace'
 associations >"$seen/before"
-patiently job_shows ada.lovelace ' physics$'
+eventually job_shows ada.lovelace ' physics$'
 cp "$seen/last" "$seen/member"
 job grace >"$seen/outsider"
 
 manage modify user ada set defaultaccount=physics
 inside gpasswd --members "" physics
 slowly has_left
-patiently job_shows ada.lovelace '^users.*users$'
+eventually job_shows ada.lovelace '^users.*users$'
 cp "$seen/last" "$seen/former"
 exit 0

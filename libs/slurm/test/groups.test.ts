@@ -30,7 +30,7 @@ describe("groups, with the real SLURM and MariaDB", () => {
     expect(await result("former")).to.equal("users: ada.lovelace cluster-os-users");
   });
 
-  it("removes former members, but nobody from an administrator's account", async () => {
+  it("removes former members, but no user from an administrator's account", async () => {
     expect((await result("after")).split("\n")).to.have.members(lasting);
   });
 });

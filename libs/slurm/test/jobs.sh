@@ -14,21 +14,21 @@ done
 inside useradd --uid 10000 --create-home ada
 begin_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=1000" >"$seen/slurmd.log" 2>&1 &
-patiently idle
+eventually idle
 
 as_ada() { inside setpriv --reuid=ada --regid=ada --clear-groups env -i --chdir=/tmp PATH=/usr/bin HOME=/home/ada "$@"; }
 is_empty() { [ -z "$(inside squeue --noheader)" ]; }
 # check NAME COMMAND: runs a shell command as a user, and records its output once all jobs have ended.
 check() {
   as_ada timeout 90 bash -c "$2" >"$seen/$1" 2>&1 </dev/null || echo "exit $?" >>"$seen/$1"
-  patiently is_empty
+  eventually is_empty
 }
 # batch NAME SCRIPT [OPTION]: the same for a batch script.
 batch() {
   printf '#!/bin/sh\n%s\n' "$2" >"$root/tmp/script"
   as_ada sbatch --quiet --output="/tmp/$1" "${@:3}" /tmp/script
-  patiently test -e "$root/tmp/$1"
-  patiently is_empty
+  eventually test -e "$root/tmp/$1"
+  eventually is_empty
   cp "$root/tmp/$1" "$seen/$1"
 }
 batch batch 'stat --format="%n %U %a" "$TMPDIR"; echo kept >"$TMPDIR/file"; srun sh -c "cat \$TMPDIR/file"'
@@ -41,18 +41,18 @@ mkdir "$root/root/precious" && echo intact >"$root/root/precious/file"
 batch links 'cd "$TMPDIR"; ln -s /root/precious link; mkdir -p a/b; chmod 0 a; mv "$TMPDIR" "$TMPDIR.moved" 2>/dev/null || echo fixed'
 cp "$root/root/precious/file" "$seen/precious"
 job=$(as_ada sbatch --parsable --output=/dev/null --wrap 'touch $TMPDIR/file; sleep 600')
-patiently test -e "$root/var/lib/slurm-tmp/$job.10000/file"
+eventually test -e "$root/var/lib/slurm-tmp/$job.10000/file"
 inside scancel "$job"
-patiently is_empty
+eventually is_empty
 ls -A "$root/var/lib/slurm-tmp" >"$seen/left"
 
 # held NAME COMMAND...: submits a job from the home directory, and runs the command once the job waits.
 is_waiting() { grep --quiet --no-messages --line-regexp wait-for-homes "$root"/proc/[0-9]*/comm; }
 held() {
   as_ada sbatch --quiet --chdir=/home/ada --output="$1" --wrap pwd
-  patiently is_waiting
+  eventually is_waiting
   "${@:2}"
-  patiently is_empty
+  eventually is_empty
   cp "$root/home/ada/$1" "$seen/$1"
 }
 mkdir -p "$root/run/cluster-os-storage" "$root/var/lib/cluster-os-storage"
@@ -64,22 +64,22 @@ cover() { for path in home shared; do mount -t tmpfs -o ro cluster-os-guard "$ro
 uncover() { umount "$root/home" "$root/shared"; }
 cover
 inside srun --chdir=/ echo ran >"$seen/root" 2>&1
-patiently is_empty
+eventually is_empty
 held unmounted uncover
 
 # The gate of slurmd's unit.
 cover
 inside /usr/lib/cluster-os/libexec/wait-for-homes slurmd >"$seen/boot" &
 gate=$!
-patiently test -s "$seen/boot"
+eventually test -s "$seen/boot"
 mount -t tmpfs shared "$root/shared"
 wait "$gate"
 umount "$root/shared"
 inside sbatch --quiet --output=/root/running --wrap "sleep 600"
-patiently test -e "$root/root/running"
+eventually test -e "$root/root/running"
 inside timeout 60 /usr/lib/cluster-os/libexec/wait-for-homes slurmd >"$seen/restart"
 inside scancel --user=root
-patiently is_empty
+eventually is_empty
 uncover
 
 mkdir -p "$root/var/lib/slurm-tmp/99.10000/sub" && ln -s /root/precious "$root/var/lib/slurm-tmp/99.10000/link"

@@ -22,7 +22,7 @@ describe("jobs on a node that lost its open files", () => {
   ] as const;
   for (const [title, line, actions] of table) it(title, () => expect(plan(line)).to.deep.equal(actions));
 
-  it("tells the user what happened", () => {
+  it("explains to the user what happened", () => {
     const comments = planLostFiles("n-a", LOST, "7|RUNNING|900|5000|1|1|\n8|RUNNING|900|5000|1|0|");
     expect(comments?.map(({ comment }) => comment)).to.deep.equal([
       "n-a lost its open files on shared storage; the job was requeued",

@@ -13,7 +13,7 @@ mount -t sysfs sysfs "$root/sys"
 unshare --net --uts --mount sleep infinity &
 b=$!
 has_own_network() { [ "$(readlink "$root/proc/$b/ns/net")" != "$(readlink "$root/proc/self/ns/net")" ]; }
-patiently has_own_network
+eventually has_own_network
 on_b() { nsenter --net="$root/proc/$b/ns/net" --uts="$root/proc/$b/ns/uts" --mount="$root/proc/$b/ns/mnt" "$@"; }
 on_a() { "$@"; }
 ip link set eth1 netns "$b"
@@ -28,7 +28,7 @@ for path in tmp dev/shm; do on_b mount -t tmpfs -o mode=1777 tmpfs "$root/$path"
 # join NODE NUMBER PEER: the mesh, as a tun device whose packets cross the LAN in UDP, and the firewall.
 join() {
   "$1" python3 "$(realpath "$here")/tunnel.py" cos0 "10.99.0.$2" "10.99.0.$3" &
-  patiently "$1" ip link set cos0 up mtu 1420
+  eventually "$1" ip link set cos0 up mtu 1420
   "$1" ip address add "10.86.0.$2/32" dev cos0
   "$1" ip route add 10.86.0.0/16 dev cos0 src "10.86.0.$2"
   "$1" ip rule add to "10.99.0.$3" ipproto tcp prohibit
@@ -43,14 +43,14 @@ slurmd() { "$1" chroot "$root" slurmd -D -Z "${@:2}" --conf-server slurmctl --co
 slurmd on_a -N n-a
 slurmd on_b
 both_idle() { [ "$(inside sinfo --noheader --Node --states=idle | wc -l)" = 2 ]; }
-patiently both_idle
+eventually both_idle
 
 # While the epilog of the last job runs, srun would report that it is queued.
 is_empty() { [ -z "$(inside squeue --noheader)" ]; }
 # check NAME COMMAND: runs a shell command on n-a with an empty environment, and records its output and exit code.
 check() {
   local code=0
-  patiently is_empty
+  eventually is_empty
   timeout --kill-after=5 90 chroot "$root" env -i PATH=/usr/bin:/usr/sbin HOME=/root OMPI_ALLOW_RUN_AS_ROOT=1 \
     OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1 bash -c "$2" >"$seen/$1" 2>&1 </dev/null || code=$?
   echo "exit $code" >>"$seen/$1"
@@ -60,7 +60,7 @@ cp -r "$folder/package/." "$root/"
 
 # The upgrade restarts slurmd with an explicit name, here under another host name and during a job.
 inside sbatch --nodelist=n-b --output=/root/survivor --wrap "until [ -e /root/go ]; do sleep 0.1; done; echo survived" >/dev/null
-patiently test -e "$root/root/survivor"
+eventually test -e "$root/root/survivor"
 started() { inside scontrol show node n-b | grep -o 'SlurmdStartTime=.*'; }
 before=$(started)
 pid=$(on_b cat "$root/run/slurm/slurmd.pid") && kill "$pid"
@@ -69,9 +69,9 @@ sleep 1 # SLURM reports start times in whole seconds.
 on_b hostname other
 slurmd on_b -N n-b
 restarted() { [ "$(started)" != "$before" ]; }
-patiently restarted
+eventually restarted
 touch "$root/root/go"
-patiently both_idle
+eventually both_idle
 check survivor "cat /root/survivor; scontrol show job 2 | grep -o 'JobState=[A-Z]*'"
 check nodes "sinfo --noheader --Node --format=%N"
 check renamed "srun --nodelist=n-b printenv SLURMD_NODENAME"
@@ -97,7 +97,7 @@ mkdir -p "$root/root/.ssh" && inside ssh-keygen -q -t ed25519 -N "" -f /root/.ss
 cp "$root/root/.ssh/id_ed25519.pub" "$root/root/.ssh/authorized_keys"
 printf 'StrictHostKeyChecking no\nLogLevel ERROR\n' >"$root/root/.ssh/config"
 on_b chroot "$root" /usr/sbin/sshd -o UsePAM=no
-patiently inside ssh n-b true
+eventually inside ssh n-b true
 # PRRTE can lose a harmless race with ssh, and then warns about setpgid.
 check ssh "set -o pipefail; ssh n-b printenv GLOO_SOCKET_IFNAME; bash -lc 'mpirun --host slurmctl,n-b --bind-to none $sum' 2>&1 | grep -v setpgid"
 
@@ -128,5 +128,5 @@ printf '#!/bin/sh\necho "export IDS=$(id -ru):$(id -u)"\n' >"$root/usr/lib/clust
 check user "setpriv --reuid=nobody --regid=nogroup --clear-groups salloc --quiet srun printenv IDS"
 rm "$root/usr/lib/cluster-os/libexec/network-defaults"
 check broken "srun --nodelist=n-a echo ran"
-patiently both_idle
+eventually both_idle
 exit 0

@@ -10,7 +10,7 @@ mkdir -p "$root/var/lib/"{slurm-tmp,slurm-pool,cluster-os}
 inside useradd --uid 10000 --create-home ada
 begin_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=1000" >"$seen/slurmd.log" 2>&1 &
-patiently idle
+eventually idle
 
 home=$root/home/ada
 as_ada() { inside setpriv --reuid=ada --regid=ada --clear-groups env -i --chdir=/home/ada PATH=/usr/bin HOME=/home/ada "$@"; }
@@ -18,13 +18,13 @@ is_empty() { [ -z "$(inside squeue --noheader)" ]; }
 # check NAME COMMAND [AFTERWARDS]: records the output of a user's shell command, and of another once all jobs have ended.
 check() {
   as_ada timeout 200 bash -c "$2" >"$seen/$1" 2>&1 </dev/null || echo "exit $?" >>"$seen/$1"
-  patiently is_empty
+  eventually is_empty
   as_ada bash -c "${3-}" >>"$seen/$1" 2>&1 || true
 }
 # start BEFORE AFTER: starts a batch job that pauses between two commands. `finish NAME` resumes it and records its output.
 start() {
   as_ada sbatch --quiet --output=log --wrap "$1; touch paused; while [ -e paused ]; do sleep 0.1; done; $2"
-  patiently test -e "$home/paused"
+  eventually test -e "$home/paused"
 }
 finish() { check "$1" 'rm paused' 'cat log'; }
 
@@ -65,7 +65,7 @@ await_memory 'echo "$(id -u) $*" >>/home/ada/calls'
 check calls 'sbatch --parsable --output=log --wrap "srun echo ran" >id' 'sed "s/ $(cat id) / JOB /" calls log'
 await_memory 'echo $$ >/run/waiting; exec sleep 600'
 as_ada sbatch --quiet --output=log --wrap 'echo ran'
-patiently test -s "$root/run/waiting"
+eventually test -s "$root/run/waiting"
 check waiting 'scancel --me' 'grep -cx ran log; grep -ac sleep /proc/$(cat /run/waiting)/cmdline 2>/dev/null | grep 1'
 rm "$root/var/lib/slurm-pool/lent"
 

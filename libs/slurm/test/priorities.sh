@@ -68,10 +68,10 @@ cancel_all
 reload managed
 controller=$(cat "$root/run/slurmctld/slurmctld.pid")
 kill -KILL "$controller" "$(cat "$root/run/slurmdbd/slurmdbd.pid")" "$(cat "$root/run/cluster-os-slurm-database/pid")"
-patiently test ! -e "$root/proc/$controller/cwd"
+eventually test ! -e "$root/proc/$controller/cwd"
 add_user bob
 run_slurmctld &
-slowly answers
+slowly responds
 for user in ada bob root; do submit "$user" after --output="/tmp/after-$user" --wrap="id -un"; done
 slowly is_empty --name=after
 cat "$root/tmp/after-"* >"$seen/after-failover"

@@ -13,31 +13,31 @@ since() { inside scontrol show node n-a | grep SlurmdStartTime; }
 record() { inside scontrol show nodes --json >"$seen/$1.json"; }
 
 slurmd "CPUs=2 RealMemory=8000"
-patiently idle
+eventually idle
 record first
 started=$(since)
 stop_slurmd
 sleep 1 # SLURM reports start times in whole seconds.
 slurmd "CPUs=1 RealMemory=7000 Feature=partition_gpu"
 has_restarted() { [ "$(since)" != "$started" ]; }
-patiently has_restarted
+eventually has_restarted
 record restarted
 
 inside sbatch --wrap "sleep 60" >/dev/null
 runs() { inside squeue --noheader --states=R | grep -q .; }
-patiently runs
+eventually runs
 inside scontrol show partitions --oneliner >"$seen/before"
 inside scontrol update NodeName=n-a AvailableFeatures=partition_gpu ActiveFeatures=partition_gpu
 inside scontrol reconfigure
-patiently answers
+eventually responds
 inside scontrol show partitions --oneliner >"$seen/updated"
-patiently runs
+eventually runs
 inside scancel --user=root
-patiently idle
+eventually idle
 
 inside scontrol delete NodeName=n-a
 stop_slurmd
 slurmd "CPUs=1 RealMemory=7000 Feature=partition_gpu"
-patiently idle
+eventually idle
 record reregistered
 exit 0

@@ -17,19 +17,19 @@ rm "$root/etc/slurm/fake_gpus.conf"
 
 take first
 inside slurmd -D "${node[@]}" --conf-server slurmctl >"$seen/slurmd.log" 2>&1 &
-patiently idle
+eventually idle
 # Two concurrent jobs, each of which waits for the other.
 for me in 1 2; do
   inside sbatch --chdir=/tmp --output="/tmp/of-$me" --gres=gpu:1 --mem=1G \
     --wrap "echo \$CUDA_VISIBLE_DEVICES; touch /tmp/$me; until [ -e /tmp/$((3 - me)) ]; do sleep 0.1; done" >/dev/null
 done
 ended() { ! inside squeue --noheader | grep -q .; }
-patiently ended
+eventually ended
 cat "$root"/tmp/of-* >"$seen/jobs"
 inside sbatch --gres=gpu:3 --wrap true >"$seen/too-many" 2>&1 || true
 
 inside sbatch --chdir=/tmp --output=/tmp/greedy --mem=50M \
   --wrap "python3 -c 'taken = bytearray(300 * 2 ** 20); import time; time.sleep(60)'" >/dev/null
-patiently ended
+eventually ended
 cp "$root/tmp/greedy" "$seen/greedy"
 exit 0

@@ -19,8 +19,8 @@ ip link set eth0 up && ip link set eth1 up
 hostname slurmctl
 printf '127.0.0.1 localhost\n10.99.0.1 slurmctl\n0.0.0.0 anyaddr\n' >"$root/etc/hosts"
 inside() { chroot "$root" "$@"; }
-patiently() { for _ in $(seq 100); do if "$@" >"$seen/last" 2>&1; then return; fi; sleep 0.2; done; echo "gave up: $*" >&2 && tail -n 30 "$seen/last" "$seen"/*.log >&2 && exit 1; }
-answers() { inside scontrol ping | grep -q "is UP"; }
+eventually() { for _ in $(seq 100); do if "$@" >"$seen/last" 2>&1; then return; fi; sleep 0.2; done; echo "gave up: $*" >&2 && tail -n 30 "$seen/last" "$seen"/*.log >&2 && exit 1; }
+responds() { inside scontrol ping | grep -q "is UP"; }
 idle() { inside sinfo --noheader --Format=StateLong | grep -q idle; }
 take() { cp "$folder/$1"/*.conf "$root/etc/slurm/"; }
 run_slurmctld() { inside setpriv --reuid=slurm --regid=slurm --clear-groups slurmctld -D >>"$seen/slurmctld.log" 2>&1; }
@@ -35,7 +35,7 @@ begin_slurmctld() {
   inside setpriv --reuid=munge --regid=munge --clear-groups munged
   take first
   run_slurmctld &
-  patiently answers
+  eventually responds
 }
 # Starts sackd as systemd would, with the package's configuration and the keys in /etc/slurm. Nothing listens for its
 # notifications.
@@ -44,5 +44,5 @@ begin_sackd() {
   inside chown slurm:slurm /run/slurm
   inside setpriv --reuid=slurm --regid=slurm --clear-groups \
     env SLURM_CONF=/etc/sackd.conf SLURM_SACK_JWKS=/etc/slurm/slurm.jwks NOTIFY_SOCKET=/run/nobody /usr/sbin/sackd --systemd >"$seen/sackd.log" 2>&1 &
-  patiently test -S "$root/run/slurm/sack.socket"
+  eventually test -S "$root/run/slurm/sack.socket"
 }

@@ -7,20 +7,20 @@ programs=$(dirname "$0")/../../../infra/systemd/libexec
 
 begin_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=6144 Feature=partition_gpu" >"$seen/slurmd.log" 2>&1 &
-patiently idle
+eventually idle
 
 inside scontrol show config >"$seen/config"
 inside scontrol show partitions --oneliner >"$seen/partitions"
 inside sbatch --hold --wrap true >/dev/null
 inside sbatch --wrap "sleep 60" >/dev/null
 runs() { inside squeue --noheader --states=R | grep -q .; }
-patiently runs
+eventually runs
 # After the submission is saved, the job's start is not saved automatically. A no-op update triggers the save.
 saved() { stat -c %y "$root/var/lib/slurm/slurmctld/job_state"; }
 sleep 6 && pending=$(saved)
 inside scontrol update JobId=2 JobName=wrap
 has_saved() { [ "$(saved)" != "$pending" ]; }
-patiently has_saved
+eventually has_saved
 inside scontrol update nodename=n-a state=drain reason="cluster-os: cordoned in Kubernetes"
 inside scontrol show nodes --json >"$seen/nodes.json"
 inside env SLURM_TIME_FORMAT=%s squeue --format="%A|%T|%S|%r" >"$seen/jobs.txt"
@@ -32,7 +32,7 @@ controller() { cat "$root/run/slurmctld/slurmctld.pid"; }
 before=$(controller)
 take second
 inside scontrol reconfigure >"$seen/reconfigured" 2>&1
-patiently answers
+eventually responds
 inside scontrol show partitions --oneliner >"$seen/partitions-after"
 inside squeue --noheader --states=all --Format=State >"$seen/states-after"
 # The trials run beside the first slurmctld without affecting it, using the same script as node-agent.
@@ -48,24 +48,24 @@ if [ "$before" = "$(controller)" ] && kill -0 "$before"; then echo same; else ec
 # A slurmctld that resumes from before a job's start starts that job twice. The job is submitted while the partition is down, is
 # saved as pending, and starts in the seconds before the next save.
 take first
-inside scontrol reconfigure && patiently answers
+inside scontrol reconfigure && eventually responds
 inside scancel --state=PENDING --user=root && inside scancel --state=RUNNING --user=root
 inside scontrol update nodename=n-a state=resume
-patiently idle
+eventually idle
 inside scontrol update partitionname=all state=down
 inside sbatch --wrap "sleep 60" >/dev/null
 sleep 6 && pending=$(saved)
 inside sbatch --hold --wrap true >/dev/null
-patiently has_saved
+eventually has_saved
 inside scontrol update partitionname=all state=up
-patiently runs
+eventually runs
 # This job ID is returned to the user but not saved.
 inside sbatch --parsable --hold --wrap true >"$seen/last-id"
 kill -9 "$(controller)"
 install "$programs/start-slurmctld" "$root/usr/bin/"
 inside setpriv --reuid=slurm --regid=slurm --clear-groups start-slurmctld -D >"$seen/slurmctld-again.log" 2>&1 &
 refused() { inside squeue --noheader --Format=Reason:40 | grep -q "launch failed" && inside sinfo --noheader --Format=StateLong | grep -q drained; }
-patiently refused
+eventually refused
 inside scontrol show nodes --json >"$seen/nodes-refused.json"
 inside env SLURM_TIME_FORMAT=%s squeue --format="%A|%T|%S|%r" >"$seen/jobs-refused.txt"
 # Two clients request the completed jobs: another node of the mesh, and a pod, which has a separate route.

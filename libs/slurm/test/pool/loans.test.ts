@@ -34,7 +34,7 @@ describe("loans", () => {
     expect(job.executes).to.equal(true);
   });
 
-  it("make a pod wait for a job, and say so", () => {
+  it("make a pod wait for a job, and report it", () => {
     const { model, node } = oneNode();
     const [job, large] = [node.submit(4600), pod(4600)];
     model.waiting = [large];

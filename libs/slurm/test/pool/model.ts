@@ -150,11 +150,11 @@ export class ModelNode {
       allocation,
     });
     this.state = plan.state;
-    for (const action of plan.actions) this.#act(action);
+    for (const action of plan.actions) this.#apply(action);
     if (crashes) this.state = plan.state;
   }
 
-  #act(action: LendAction) {
+  #apply(action: LendAction) {
     if (action.kind === "submit") {
       const { id, memoryMib, cpus, owner } = action.loan;
       this.state = withSubmission(
