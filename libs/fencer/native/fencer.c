@@ -73,13 +73,13 @@ static void request_stop(const char *why)
 /* Returns why an extension is rejected, or NULL if it is allowed. */
 static const char *rejection_reason(const struct request *request, int64_t now_ms)
 {
-	if (request->epoch <= state.released_epoch) return "this epoch was given up";
+	if (request->epoch <= state.released_epoch) return "this epoch was released";
 	if (request->deadline_ms <= now_ms) return "the deadline has passed";
 	if (request->deadline_ms > now_ms + LEASE_MAX_MS) return "the deadline is too far ahead";
-	if (state.exiting) return "the fencer ends";
-	if (request->epoch < state.epoch) return "an older epoch than before";
+	if (state.exiting) return "the fencer is exiting";
+	if (request->epoch < state.epoch) return "the epoch is older than the current one";
 	if (state.pid != 0 && request->epoch != state.epoch) return "the program runs in another epoch";
-	if (state.stop_requested) return "the program is asked to end";
+	if (state.stop_requested) return "the program is stopping";
 	return NULL;
 }
 
@@ -95,7 +95,7 @@ static void extend(const struct request *request)
 	}
 }
 
-static void write_response(const char *refused, char *text, int size)
+static void write_response(const char *rejection, char *text, int size)
 {
 	const char *name = state.pid == 0 ? "waiting" : state.stop_requested ? "stopping" : "running";
 	int written = snprintf(text, (size_t)size,
@@ -104,18 +104,18 @@ static void write_response(const char *refused, char *text, int size)
 												 name, state.epoch, state.pid, state.deadline_ms, boot_time_ms(), state.starts,
 												 WIFEXITED(state.last_status) ? WEXITSTATUS(state.last_status) : 0,
 												 WIFSIGNALED(state.last_status) ? WTERMSIG(state.last_status) : 0);
-	snprintf(text + written, (size_t)(size - written), refused == NULL ? "}" : ",\"refused\":\"%s\"}", refused);
+	snprintf(text + written, (size_t)(size - written), rejection == NULL ? "}" : ",\"refused\":\"%s\"}", rejection);
 }
 
 static void handle(const struct request *request, char *text, int size)
 {
-	const char *refused = NULL;
+	const char *rejection = NULL;
 	switch (request->kind) {
 		case REQUEST_STATUS:
 			break;
 		case REQUEST_EXTEND:
-			refused = rejection_reason(request, boot_time_ms());
-			if (refused == NULL) extend(request);
+			rejection = rejection_reason(request, boot_time_ms());
+			if (rejection == NULL) extend(request);
 			break;
 		case REQUEST_STOP:
 			if (request->epoch > state.released_epoch) state.released_epoch = request->epoch;
@@ -125,9 +125,9 @@ static void handle(const struct request *request, char *text, int size)
 			}
 			break;
 		default:
-			refused = "there is no such request";
+			rejection = "unknown request";
 	}
-	write_response(refused, text, size);
+	write_response(rejection, text, size);
 }
 
 /* Reaps the program. If it exited unrequested, schedules a restart with exponential back-off, which needs a valid lease. */
@@ -136,7 +136,7 @@ static void reap(void)
 	int status;
 	if (state.pid == 0 || waitpid(state.pid, &status, WNOHANG) != state.pid) return;
 	int64_t now_ms = boot_time_ms();
-	fprintf(stderr, "epoch %" PRId64 ": pid %d ended with %s %d\n", state.epoch, state.pid,
+	fprintf(stderr, "epoch %" PRId64 ": pid %d exited with %s %d\n", state.epoch, state.pid,
 					WIFSIGNALED(status) ? "signal" : "exit code", WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
 	state.pid = 0;
 	state.last_status = status;
@@ -162,14 +162,14 @@ static int run_due_actions(void)
 		start();
 		return 0;
 	}
-	int64_t end_ms = state.deadline_ms - grace_ms, kill_ms = state.deadline_ms - KILL_EARLIER_MS;
+	int64_t stop_ms = state.deadline_ms - grace_ms, kill_ms = state.deadline_ms - KILL_EARLIER_MS;
 	if (now_ms >= kill_ms) {
 		fprintf(stderr, "epoch %" PRId64 ": the lease has expired: killing pid %d\n", state.epoch, state.pid);
 		kill(state.pid, SIGKILL);
 		return KILL_EARLIER_MS;
 	}
-	if (now_ms >= end_ms && grace_ms > 0) request_stop("node-agent did not renew the lease");
-	return (int)((state.stop_requested || grace_ms == 0 || now_ms >= end_ms ? kill_ms : end_ms) - now_ms);
+	if (now_ms >= stop_ms && grace_ms > 0) request_stop("node-agent did not renew the lease");
+	return (int)((state.stop_requested || grace_ms == 0 || now_ms >= stop_ms ? kill_ms : stop_ms) - now_ms);
 }
 
 /* Requests real-time priority and locked memory, so that CPU load and paging cannot delay the kill. */

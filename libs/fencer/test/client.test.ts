@@ -14,8 +14,8 @@ describe("FencerClient", function () {
     const directory = await mkdtemp(join(tmpdir(), "fencer-"));
     cleanup.defer(() => rm(directory, { recursive: true }));
     const path = join(directory, "socket");
-    const silent = cleanup.use(createServer((socket) => socket.resume()));
-    await once(silent.listen(path), "listening");
+    const unresponsive = cleanup.use(createServer((socket) => socket.resume()));
+    await once(unresponsive.listen(path), "listening");
 
     const began = performance.now();
     const client = new FencerClient(path, FENCER_TIMEOUT_MS + 300);

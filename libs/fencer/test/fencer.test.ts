@@ -140,7 +140,7 @@ describe("fencer: rejected extensions", function () {
       refused: "has passed",
     },
     { name: "a deadline more than a minute ahead", epoch: 2, inMs: 61_000, refused: "too far ahead" },
-    { name: "an older epoch", epoch: 1, inMs: LONG_MS, refused: "an older epoch" },
+    { name: "an older epoch", epoch: 1, inMs: LONG_MS, refused: "is older" },
     { name: "a newer epoch while the program runs", epoch: 3, inMs: LONG_MS, refused: "another epoch" },
   ];
   for (const { name, epoch, inMs, refused } of cases) {
@@ -161,14 +161,14 @@ describe("fencer: rejected extensions", function () {
     await bench.client.stop(2);
     await bench.untilGone(pid);
     for (const epoch of [1, 2])
-      expect((await bench.client.extend(epoch, bootTimeMs() + LONG_MS)).refused).to.include("given up");
+      expect((await bench.client.extend(epoch, bootTimeMs() + LONG_MS)).refused).to.include("was released");
     await renewLease(bench, LONG_MS, 3);
     expect(await bench.client.status()).to.include({ state: "running", epoch: 3 });
   });
 
   it("a malformed request", async () => {
     await using bench = await FencerHarness.open();
-    expect((await bench.client.extend(1.5, bootTimeMs() + 1000)).refused).to.include("no such request");
+    expect((await bench.client.extend(1.5, bootTimeMs() + 1000)).refused).to.include("unknown request");
     expect(await bench.client.status()).to.include({ state: "waiting" });
   });
 });
