@@ -25,7 +25,7 @@ export async function startDaemon(options: DaemonOptions): Promise<AsyncDisposab
     peers: new PeerApiClient({ identity: keys.identity, sealing: keys.sealing, rng }),
     stopLoops,
   });
-  const answers = routesOf(modules);
+  const routes = routesOf(modules);
   for (const module of modules) resources.defer(() => module.close?.());
   resources.defer(stopLoops);
 
@@ -35,7 +35,7 @@ export async function startDaemon(options: DaemonOptions): Promise<AsyncDisposab
   resources.use(
     await serveLocalApi({
       sockets: settings.sockets,
-      handlers: answers,
+      handlers: routes,
       logger: logger.child({ part: "local-api" }),
     }),
   );

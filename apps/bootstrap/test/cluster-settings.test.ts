@@ -260,7 +260,7 @@ describe("a join request", () => {
         await admit();
         calls.push(`admit ${nodeId}`);
       },
-      requestApproval: (nodeId) => void calls.push(`ask ${nodeId}`),
+      requestApproval: (nodeId) => void calls.push(`request approval ${nodeId}`),
     });
     return calls;
   }
@@ -273,12 +273,15 @@ describe("a join request", () => {
   }
 
   it("is admitted with the join key if admission is open, and waits for approval without the key", async () => {
-    expect(await decide(both(), true)).to.deep.equal([`admit ${withKey}`, `ask ${withoutKey}`]);
+    expect(await decide(both(), true)).to.deep.equal([`admit ${withKey}`, `request approval ${withoutKey}`]);
   });
 
   it("waits for approval if admission is closed at the time of the decision", async () => {
     const requests = both();
-    expect(await decide(requests, false)).to.deep.equal([`ask ${withKey}`, `ask ${withoutKey}`]);
+    expect(await decide(requests, false)).to.deep.equal([
+      `request approval ${withKey}`,
+      `request approval ${withoutKey}`,
+    ]);
     expect(await decide(requests, true)).to.deep.equal([]);
   });
 
@@ -286,6 +289,9 @@ describe("a join request", () => {
     const requests = both();
     const failed = decide(requests, true, () => Promise.reject(new Error("no majority")));
     expect(await failed.catch(() => "failed")).to.equal("failed");
-    expect(await decide(requests, true)).to.deep.equal([`admit ${withKey}`, `ask ${withoutKey}`]);
+    expect(await decide(requests, true)).to.deep.equal([
+      `admit ${withKey}`,
+      `request approval ${withoutKey}`,
+    ]);
   });
 });

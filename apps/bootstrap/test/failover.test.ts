@@ -13,7 +13,7 @@ async function query(replies: readonly (Uint8Array | Error)[], signal = new Abor
   const servers = replies.map((_, at) => ({ to: `ed25519:${at}` as NodeId, address: String(at) }));
   let requests = 0;
   const peers = {
-    ask: ({ address }: { readonly address: string }): Promise<Uint8Array> => {
+    request: ({ address }: { readonly address: string }): Promise<Uint8Array> => {
       requests += 1;
       const reply = replies[Number(address)]!;
       return reply instanceof Error ? Promise.reject(reply) : Promise.resolve(reply);

@@ -34,7 +34,7 @@ describe("imported images with a real containerd", function () {
     return new Blobs({
       runtime: { root: join(directory, node, "root"), stateDirectory: join(directory, node) },
       holders: () => [{ nodeId: "" as NodeId, name: "holder", address: "" }],
-      ask: (_, request) => holder?.serve(request, listed) ?? expect.fail("no holder"),
+      request: (_, request) => holder?.serve(request, listed) ?? expect.fail("no holder"),
     });
   }
   async function upload(name: string, files: Files, isDamaged = false): Promise<ImportedImage> {

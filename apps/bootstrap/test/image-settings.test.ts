@@ -105,7 +105,7 @@ describe("registry and proxy settings", () => {
     const create = (...others: readonly SettingsSync[]) =>
       new SettingsSync({
         servers: () => others.map((_, index) => ({ nodeId: "" as NodeId, name: String(index), address: "" })),
-        ask: async ({ name }) => others[Number(name)]?.answer() ?? expect.fail("no such server"),
+        request: async ({ name }) => others[Number(name)]?.respond() ?? expect.fail("no such server"),
         clock: { now: () => now },
         timeouts: Timeouts.DEFAULT,
       });

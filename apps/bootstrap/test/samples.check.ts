@@ -29,7 +29,7 @@ const SAMPLES = [
   },
   {
     what: "a node gets another NIC: its peers reach it again with only link-local addresses",
-    command: ["./multi-node/roaming.ts", "card"],
+    command: ["./multi-node/roaming.ts", "interface"],
     needsNamespaces: true,
   },
   {

@@ -53,7 +53,7 @@ export function diskPeers(
         const local = to === self ? handlers[topic] : undefined;
         const response =
           local?.(self, body, signal) ??
-          peers.ask({ to, address, topic, body, signal: timeouts.signal(TIMEOUT_MS, signal) });
+          peers.request({ to, address, topic, body, signal: timeouts.signal(TIMEOUT_MS, signal) });
         return Buffer.from(await response).toString();
       },
     }));

@@ -47,11 +47,11 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
     kubeconfigPath: settings.kubeconfigPath,
     manifestsPath: settings.manifestsPath,
     isReady,
-    askToRegister: async (to) => {
+    requestRegistration: async (to) => {
       const address = view.find(to)?.meshAddress;
       if (address === undefined) return;
       const signal = timeouts.signal(REGISTER_MS);
-      await peers.ask({ to, address, topic: REGISTER_TOPIC, body: new Uint8Array(), signal });
+      await peers.request({ to, address, topic: REGISTER_TOPIC, body: new Uint8Array(), signal });
     },
     trust,
     settings: clusterSettings,

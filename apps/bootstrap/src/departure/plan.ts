@@ -32,7 +32,7 @@ export function planDeparture(observed: DepartureObserved): DepartureStep {
   const { role, isElectedServer, isRetiring } = observed;
   if (role === "server") return planServer(observed);
   if (isElectedServer && !isRetiring)
-    return refuse(503, "this node is being promoted to a server; try again in a minute");
+    return reject(503, "this node is being promoted to a server; try again in a minute");
   const isChanging = isElectedServer || role === undefined;
   return isRetiring && isChanging
     ? { kind: "wait", reason: "this node is being demoted to a worker" }
@@ -41,25 +41,25 @@ export function planDeparture(observed: DepartureObserved): DepartureStep {
 
 function planServer(observed: DepartureObserved): DepartureStep {
   const { hasOthers, isRetiring, mayReduce, plan, pause } = observed;
-  if (!hasOthers) return refuse(409, "this is the only node, so the cluster cannot run without it");
+  if (!hasOthers) return reject(409, "this is the only node, so the cluster cannot run without it");
   if (pause !== undefined) {
-    return refuse(
+    return reject(
       409,
       `autopilot is paused (${pause}) and cannot hand over the control-plane role; run \`cluster-os resume\` first`,
     );
   }
   if (!plan) {
     const reason = "the control-plane role cannot be handed over while the Kubernetes API is unreachable";
-    return isRetiring ? { kind: "wait", reason } : refuse(503, `${reason}; see \`cluster-os status\``);
+    return isRetiring ? { kind: "wait", reason } : reject(503, `${reason}; see \`cluster-os status\``);
   }
   if (plan.held !== undefined) {
     return mayReduce
-      ? refuse(409, `${plan.reason}, and this is the last server, so the control plane cannot run without it`)
-      : refuse(409, `${plan.reason}; use --anyway to leave the cluster with fewer voters (three become one)`);
+      ? reject(409, `${plan.reason}, and this is the last server, so the control plane cannot run without it`)
+      : reject(409, `${plan.reason}; use --anyway to leave the cluster with fewer voters (three become one)`);
   }
   return isRetiring ? { kind: "wait", reason: plan.reason } : { kind: "retire" };
 }
 
-function refuse(status: 409 | 503, reason: string): DepartureStep {
+function reject(status: 409 | 503, reason: string): DepartureStep {
   return { kind: "refuse", status, reason };
 }

@@ -20,7 +20,7 @@ export interface FileFetch {
   /** The nodes to try, in order. */
   readonly holders: readonly Holder[];
   /** Requests the chunk that starts at `offset` from a node. */
-  readonly ask: (holder: Holder, offset: number) => Promise<FilePiece>;
+  readonly request: (holder: Holder, offset: number) => Promise<FilePiece>;
   /** Rejects unless the file at `path` is complete and correct. */
   readonly verify: (path: string) => Promise<void>;
 }
@@ -73,9 +73,9 @@ async function fetchRest(
   }
 }
 
-async function appendChunks(tempPath: string, holder: Holder, { ask }: FileFetch): Promise<void> {
+async function appendChunks(tempPath: string, holder: Holder, { request }: FileFetch): Promise<void> {
   for (let offset = await sizeOf(tempPath); ;) {
-    const { size, bytes } = await ask(holder, offset);
+    const { size, bytes } = await request(holder, offset);
     // Reject short chunks, with which a peer could prolong the transfer indefinitely.
     if (bytes.length < Math.min(CHUNK_BYTES, size - offset))
       throw new Error(`the node sent ${bytes.length} bytes at offset ${offset} of ${size}`);

@@ -25,7 +25,7 @@ export type BlobRequest = z.infer<typeof BlobRequest>;
 export interface BlobsOptions {
   readonly runtime: Pick<Runtime, "root" | "stateDirectory">;
   readonly holders: () => readonly Holder[];
-  readonly ask: (holder: Holder, request: BlobRequest, signal: AbortSignal) => Promise<Uint8Array>;
+  readonly request: (holder: Holder, request: BlobRequest, signal: AbortSignal) => Promise<Uint8Array>;
 }
 
 /** An image whose blobs are all on this node. */
@@ -112,8 +112,8 @@ export class Blobs {
       what: `blob ${digestHex(blob).slice(0, 12)}`,
       path,
       holders: this.#options.holders(),
-      ask: async (holder, offset) => {
-        const bytes = new Uint8Array(await this.#options.ask(holder, { image, blob, offset }, signal));
+      request: async (holder, offset) => {
+        const bytes = new Uint8Array(await this.#options.request(holder, { image, blob, offset }, signal));
         return { bytes, size: size ?? offset + bytes.length };
       },
       verify: async (tempPath) => {

@@ -48,7 +48,8 @@ export class ImagesModule implements Module {
     this.#runtime = runtimeUnder(settings.runtimeRoot, runtimeOf(distribution.name));
     this.#settings = new SettingsSync({
       servers: () => this.#others().filter(({ nodeId }) => view.isServer(nodeId)),
-      ask: (server, signal) => this.#request(server, SETTINGS_TOPIC, new Uint8Array(), SETTINGS_MS, signal),
+      request: (server, signal) =>
+        this.#request(server, SETTINGS_TOPIC, new Uint8Array(), SETTINGS_MS, signal),
       clock,
       timeouts,
     });
@@ -56,11 +57,11 @@ export class ImagesModule implements Module {
     this.#blobs = new Blobs({
       runtime: this.#runtime,
       holders: () => this.#others(),
-      ask: (holder, request, signal) =>
+      request: (holder, request, signal) =>
         this.#request(holder, BLOB_TOPIC, encodeCbor(request), CHUNK_MS, signal),
     });
     this.peerHandlers = {
-      [SETTINGS_TOPIC]: async () => this.#settings.answer(),
+      [SETTINGS_TOPIC]: async () => this.#settings.respond(),
       [BLOB_TOPIC]: async (_from, body) =>
         this.#blobs.serve(
           parseBody(BLOB_TOPIC, BlobRequest, body),
@@ -173,6 +174,6 @@ export class ImagesModule implements Module {
   ): Promise<Uint8Array> {
     const { peers, timeouts } = this.#context;
     const signal = timeouts.signal(timeoutMs, stop);
-    return peers.ask({ to: nodeId, address, topic, body, signal });
+    return peers.request({ to: nodeId, address, topic, body, signal });
   }
 }

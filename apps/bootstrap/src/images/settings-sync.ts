@@ -18,7 +18,7 @@ export type ImageSettings = z.output<typeof ImageSettings>;
 export interface SettingsSyncOptions {
   /** The other servers that are ready. */
   readonly servers: () => readonly Holder[];
-  readonly ask: (server: Holder, signal: AbortSignal) => Promise<Uint8Array>;
+  readonly request: (server: Holder, signal: AbortSignal) => Promise<Uint8Array>;
   readonly clock: Pick<Clock, "now">;
   readonly timeouts: Timeouts;
 }
@@ -48,7 +48,7 @@ export class SettingsSync {
     this.#reads.notify();
   }
 
-  answer(): Uint8Array {
+  respond(): Uint8Array {
     if (!this.#isFresh())
       throw new PeerApiError(503, "this node has not read the ClusterConfiguration recently");
     return Buffer.from(JSON.stringify(this.#current));
@@ -58,7 +58,7 @@ export class SettingsSync {
     if (this.#isFresh()) return;
     for (const server of this.#options.servers()) {
       // A server may be down, or of a release without this topic.
-      const response = await this.#options.ask(server, signal).catch(() => undefined);
+      const response = await this.#options.request(server, signal).catch(() => undefined);
       if (response === undefined) continue;
       if (!this.#isFresh()) this.#current = ImageSettings.parse(JSON.parse(Buffer.from(response).toString()));
       return this.#reads.notify();

@@ -31,7 +31,7 @@ export interface KubernetesControllerOptions extends RoleChangeHooks {
   readonly requestCredentials: (
     from: NodeId,
     role: "server" | "worker",
-    act: "join" | "promote",
+    operation: "join" | "promote",
     signal: AbortSignal,
   ) => Promise<JoinCredentials | undefined>;
   /** Called with the current state, both when it changes and when an operation completes. */
@@ -70,9 +70,9 @@ export class KubernetesController {
   constructor(options: KubernetesControllerOptions) {
     this.#options = options;
     this.#roles = new RoleChanges(options, {
-      run: (act, epoch, run) => this.#runOperation(act, epoch, "joining", run),
-      start: (act, epoch) => this.#startOperation(act, epoch, "joining"),
-      complete: (act, epoch) => this.#completeOperation(act, epoch),
+      run: (operation, epoch, run) => this.#runOperation(operation, epoch, "joining", run),
+      start: (operation, epoch) => this.#startOperation(operation, epoch, "joining"),
+      complete: (operation, epoch) => this.#completeOperation(operation, epoch),
       clear: () => this.#clear(),
     });
   }
@@ -217,41 +217,41 @@ export class KubernetesController {
   }
 
   async #runOperation(
-    act: OperationRecord["act"],
+    operation: OperationRecord["act"],
     epoch: number,
     state: KubernetesState,
     run: () => Promise<void>,
   ): Promise<void> {
-    await this.#startOperation(act, epoch, state);
+    await this.#startOperation(operation, epoch, state);
     await run();
-    await this.#completeOperation(act, epoch);
+    await this.#completeOperation(operation, epoch);
   }
 
   async #startOperation(
-    act: OperationRecord["act"],
+    operation: OperationRecord["act"],
     epoch: number,
     state: KubernetesState,
     restore?: RestoreRequest,
   ): Promise<void> {
     const { record, step, observe } = this.#options;
     const { rolesEpoch } = observe();
-    await record.write({ act, epoch, rolesEpoch, isComplete: false, ...(restore && { restore }) });
+    await record.write({ act: operation, epoch, rolesEpoch, isComplete: false, ...(restore && { restore }) });
     this.#role = undefined;
     this.#restoring = restore;
     this.#setState(state, epoch);
-    step(act);
+    step(operation);
   }
 
-  async #completeOperation(act: OperationRecord["act"], epoch: number): Promise<void> {
+  async #completeOperation(operation: OperationRecord["act"], epoch: number): Promise<void> {
     const { distribution, record, step, onJoined, observe } = this.#options;
     // A complete operation is never repeated, so its files have to be on the disk before the record is.
     await distribution.flush?.();
-    await record.write({ act, epoch, rolesEpoch: observe().rolesEpoch, isComplete: true });
-    this.#isResumed = act !== "set-aside";
-    this.#role = roleAfter(act);
+    await record.write({ act: operation, epoch, rolesEpoch: observe().rolesEpoch, isComplete: true });
+    this.#isResumed = operation !== "set-aside";
+    this.#role = roleAfter(operation);
     this.#restoring = undefined;
-    step(`${act} done`);
-    if (isFirstServer(act)) await onJoined(epoch);
+    step(`${operation} done`);
+    if (isFirstServer(operation)) await onJoined(epoch);
     this.#setState("starting", epoch);
   }
 
@@ -313,6 +313,6 @@ export class KubernetesController {
 }
 
 /** Whether the operation counts toward establishing the cluster. */
-function isFirstServer(act: OperationRecord["act"]): boolean {
-  return act === "init-server" || act === "join-server";
+function isFirstServer(operation: OperationRecord["act"]): boolean {
+  return operation === "init-server" || operation === "join-server";
 }

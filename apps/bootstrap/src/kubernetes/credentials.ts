@@ -143,7 +143,7 @@ export async function requestJoinCredentials(
       body,
       signal: options.signal,
     };
-    return GrantedCredentials.parse(decodeCbor(await options.peers.ask(call)));
+    return GrantedCredentials.parse(decodeCbor(await options.peers.request(call)));
   } catch (error) {
     if (error instanceof PeerApiError && error.status === 503) return undefined;
     throw error;

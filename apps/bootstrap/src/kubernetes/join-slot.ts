@@ -14,7 +14,7 @@ export const SLOT_SECONDS = 180;
 export class JoinSlot {
   readonly #kube: KubeClient;
   readonly #clock: Clock;
-  readonly #held = new Map<NodeId, HeldLease>();
+  readonly #leases = new Map<NodeId, HeldLease>();
 
   constructor(kube: KubeClient, clock: Clock) {
     this.#kube = kube;
@@ -29,11 +29,11 @@ export class JoinSlot {
   /** Releases the lock after the joiner has finished or given up. Throws if the write fails. */
   async release(joiner: NodeId): Promise<void> {
     await this.#leaseOf(joiner).release();
-    this.#held.delete(joiner);
+    this.#leases.delete(joiner);
   }
 
   #leaseOf(joiner: NodeId): HeldLease {
-    const known = this.#held.get(joiner);
+    const known = this.#leases.get(joiner);
     if (known) return known;
     const lease = new HeldLease({
       kube: this.#kube,
@@ -42,7 +42,7 @@ export class JoinSlot {
       holder: nodeName(joiner),
       durationSeconds: SLOT_SECONDS,
     });
-    this.#held.set(joiner, lease);
+    this.#leases.set(joiner, lease);
     return lease;
   }
 }

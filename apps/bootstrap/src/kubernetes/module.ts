@@ -247,9 +247,9 @@ export class KubernetesModule implements Module {
       record: new OperationRecordFile(settings.operationRecordPath),
       observe: () => observeKubernetes(view, self, mesh.mtu() !== undefined),
       placement: () => this.#placement,
-      requestCredentials: (from, role, act, signal) =>
-        this.#others.requestCredentials(from, role, act, signal),
-      askToStepDown: (from, mode, signal) => this.#others.askToStepDown(from, mode, signal),
+      requestCredentials: (from, role, operation, signal) =>
+        this.#others.requestCredentials(from, role, operation, signal),
+      requestStepDown: (from, mode, signal) => this.#others.requestStepDown(from, mode, signal),
       onDemoted: () => feed({ kind: "forget-authority" }),
       onChanged: (grantedBy) => this.#slot.schedule(grantedBy),
       onState: (state, epoch) =>

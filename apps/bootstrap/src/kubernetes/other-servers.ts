@@ -4,7 +4,7 @@ import type { Timeouts } from "@cluster-os/std";
 import type { PeerApiClient } from "../peer-api/client.ts";
 import type { View } from "../view.ts";
 import { requestJoinCredentials, JOIN_DONE_TOPIC } from "./credentials.ts";
-import { askToStepDown } from "./step-down.ts";
+import { requestStepDown } from "./step-down.ts";
 
 /** Long enough for two requests to a healthy API server. */
 const RELEASE_TIMEOUT_MS = 5000;
@@ -39,35 +39,42 @@ export class OtherServers {
   async requestCredentials(
     from: NodeId,
     role: "server" | "worker",
-    act: "join" | "promote" | "readmit",
+    operation: "join" | "promote" | "readmit",
     signal: AbortSignal,
   ): Promise<JoinCredentials | undefined> {
     const { view, peers, onSlot, storeAuthority } = this.#options;
     const address = view.find(from)?.meshAddress;
     if (address === undefined) return undefined;
-    const request = { role, act, epoch: view.epoch.epoch, rolesEpoch: view.rolesEpoch };
+    const request = { role, act: operation, epoch: view.epoch.epoch, rolesEpoch: view.rolesEpoch };
     const granted = await requestJoinCredentials({ peers, from, address, request, signal });
     if (granted && role === "server") onSlot();
     if (granted?.authoritySeed) await storeAuthority(granted.authoritySeed);
     return granted?.credentials;
   }
 
-  async askToStepDown(from: NodeId, wish: "demote" | "set-aside", signal: AbortSignal) {
+  async requestStepDown(from: NodeId, mode: "demote" | "set-aside", signal: AbortSignal) {
     const { view, peers, onSlot } = this.#options;
     const address = view.find(from)?.meshAddress;
     if (address === undefined) return undefined;
-    const response = await askToStepDown({ peers, from, address, rolesEpoch: view.rolesEpoch, wish, signal });
+    const response = await requestStepDown({
+      peers,
+      from,
+      address,
+      rolesEpoch: view.rolesEpoch,
+      wish: mode,
+      signal,
+    });
     if (response) onSlot();
     return response;
   }
 
-  /** Asks a server to release this node's etcd change lock. Throws if the request fails. */
+  /** Requests that a server release this node's etcd change lock. Throws if the request fails. */
   async releaseSlot(to: NodeId, signal: AbortSignal): Promise<void> {
     const { view, peers, timeouts } = this.#options;
     const address = view.find(to)?.meshAddress;
     if (address === undefined) throw new Error(`${nodeName(to)} is no longer a member`);
     // The Kubernetes pass waits for this, and API servers stall during an etcd election.
     const deadline = timeouts.signal(RELEASE_TIMEOUT_MS, signal);
-    await peers.ask({ to, address, topic: JOIN_DONE_TOPIC, body: new Uint8Array(), signal: deadline });
+    await peers.request({ to, address, topic: JOIN_DONE_TOPIC, body: new Uint8Array(), signal: deadline });
   }
 }

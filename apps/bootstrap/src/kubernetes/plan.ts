@@ -48,10 +48,10 @@ export type KubernetesAction =
   | { readonly kind: "join-server"; readonly epoch: number; readonly from: NodeId }
   | { readonly kind: "join-worker"; readonly epoch: number; readonly from: NodeId }
   | { readonly kind: "promote"; readonly epoch: number; readonly from: NodeId }
-  /** This node is a server but is no longer elected. It asks `from` how to step down. */
+  /** This node is a server but is no longer elected. It requests step-down instructions from `from`. */
   | { readonly kind: "step-down"; readonly epoch: number; readonly from: NodeId }
   /**
-   * A role change was interrupted. Finish it if it is effectively complete; otherwise ask `from` for permission to roll it back.
+   * A role change was interrupted. Finish it if it is effectively complete; otherwise roll it back once `from` permits it.
    */
   | {
       readonly kind: "recover";
@@ -64,8 +64,8 @@ export type KubernetesAction =
   | { readonly kind: "serve" };
 
 /** Returns the node's role after the operation has completed. */
-export function roleAfter(act: OperationRecord["act"]): "server" | "worker" {
-  switch (act) {
+export function roleAfter(operation: OperationRecord["act"]): "server" | "worker" {
+  switch (operation) {
     case "init-server":
     case "join-server":
     case "promote":
@@ -76,7 +76,7 @@ export function roleAfter(act: OperationRecord["act"]): "server" | "worker" {
     case "set-aside":
       return "worker";
     default:
-      return act satisfies never;
+      return operation satisfies never;
   }
 }
 

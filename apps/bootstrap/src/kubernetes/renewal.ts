@@ -121,7 +121,7 @@ export class Renewal {
   async #reasonToWait(decision: RenewNow, signal: AbortSignal): Promise<string | undefined> {
     if (!(await this.#options.isClockRight(signal)))
       return "this node's clock differs from the servers' clocks";
-    if (!decision.takesTurn) return undefined;
+    if (!decision.needsLock) return undefined;
     const taken = await this.#options.slot.take().catch(() => "unreachable" as const);
     if (taken === "taken") return undefined;
     if (taken !== "unreachable") return taken;
@@ -174,7 +174,7 @@ export class Renewal {
 interface RenewNow {
   readonly kind: "renew";
   /** Whether the renewal needs the etcd change lock. */
-  readonly takesTurn: boolean;
+  readonly needsLock: boolean;
   /** Whether the renewal is critical: it proceeds even if the API, which stores the lock, is unreachable. */
   readonly isPressing: boolean;
 }
@@ -187,21 +187,21 @@ export function evaluateRenewal(
   state: CertificateState,
   { kind, etcdMembers, unready }: ControlPlaneHealth,
 ): RenewalDecision {
-  const takesTurn = kind === "server";
+  const needsLock = kind === "server";
   switch (state) {
     case "current":
       return { kind: "nothing" };
     case "due": {
-      const reason = takesTurn ? controlPlaneProblem(etcdMembers, unready) : undefined;
+      const reason = needsLock ? controlPlaneProblem(etcdMembers, unready) : undefined;
       return reason === undefined
-        ? { kind: "renew", takesTurn, isPressing: false }
+        ? { kind: "renew", needsLock, isPressing: false }
         : { kind: "wait", reason };
     }
     case "urgent":
-      return { kind: "renew", takesTurn, isPressing: false };
+      return { kind: "renew", needsLock, isPressing: false };
     case "expired":
     case "begun":
-      return { kind: "renew", takesTurn, isPressing: true };
+      return { kind: "renew", needsLock, isPressing: true };
     default:
       return state satisfies never;
   }

@@ -6,7 +6,7 @@ import type { KubernetesAction, RoleOperation } from "./plan.ts";
 /** The requests and notifications that a role change needs. */
 export interface RoleChangeHooks {
   /** Requests permission to step down. Returns whether etcd still lists this node, or undefined if it has to wait. */
-  readonly askToStepDown: (
+  readonly requestStepDown: (
     from: NodeId,
     mode: "demote" | "set-aside",
     signal: AbortSignal,
@@ -23,7 +23,7 @@ export interface RoleChangesOptions extends RoleChangeHooks {
   readonly requestCredentials: (
     from: NodeId,
     role: "server" | "worker",
-    act: "join" | "promote",
+    operation: "join" | "promote",
     signal: AbortSignal,
   ) => Promise<JoinCredentials | undefined>;
   readonly mayStart: (signal: AbortSignal) => Promise<boolean>;
@@ -32,9 +32,9 @@ export interface RoleChangesOptions extends RoleChangeHooks {
 
 /** The controller's functions that update the operation record. */
 export interface OperationRecorder {
-  readonly run: (act: RoleOperation, epoch: number, run: () => Promise<void>) => Promise<void>;
-  readonly start: (act: RoleOperation, epoch: number) => Promise<void>;
-  readonly complete: (act: RoleOperation, epoch: number) => Promise<void>;
+  readonly run: (operation: RoleOperation, epoch: number, run: () => Promise<void>) => Promise<void>;
+  readonly start: (operation: RoleOperation, epoch: number) => Promise<void>;
+  readonly complete: (operation: RoleOperation, epoch: number) => Promise<void>;
   readonly clear: () => Promise<void>;
 }
 
@@ -65,7 +65,7 @@ export class RoleChanges {
       return this.#operations.complete("promote", epoch);
     }
     if (from === undefined) return;
-    const response = await this.#options.askToStepDown(from, "set-aside", signal);
+    const response = await this.#options.requestStepDown(from, "set-aside", signal);
     if (!response) return;
     logger.warn("rolling back an incomplete role change", { act });
     await this.#archive(epoch, from, signal);
@@ -84,8 +84,8 @@ export class RoleChanges {
   }
 
   async #stepDown(epoch: number, from: NodeId, signal: AbortSignal): Promise<boolean> {
-    const { distribution, askToStepDown, onChanged, onDemoted } = this.#options;
-    const response = await askToStepDown(from, "demote", signal);
+    const { distribution, requestStepDown, onChanged, onDemoted } = this.#options;
+    const response = await requestStepDown(from, "demote", signal);
     if (!response) return false;
     if (!response.isMember) {
       await this.#archive(epoch, from, signal);

@@ -3,7 +3,7 @@ import { describeError, type Clock, type Instant, type Logger } from "@cluster-o
 import { SLOT_SECONDS } from "./join-slot.ts";
 
 export interface SlotReleaserOptions {
-  /** Asks a server to release this node's etcd change lock. Throws unless it did. */
+  /** Requests that a server release this node's etcd change lock. Throws unless it did. */
   readonly requestRelease: (server: NodeId, signal: AbortSignal) => Promise<void>;
   /** The other live servers. */
   readonly servers: () => readonly NodeId[];

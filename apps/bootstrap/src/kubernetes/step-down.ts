@@ -95,7 +95,7 @@ export function evaluateStepDown(input: {
 }
 
 export interface StepDownCall {
-  readonly peers: Pick<PeerApiClient, "ask">;
+  readonly peers: Pick<PeerApiClient, "request">;
   readonly from: NodeId;
   readonly address: string;
   readonly rolesEpoch: number;
@@ -103,8 +103,8 @@ export interface StepDownCall {
   readonly signal: AbortSignal;
 }
 
-/** Asks a ready server how to step down. Returns undefined if the request should be retried in the next pass. */
-export async function askToStepDown(options: StepDownCall): Promise<StepDownResponse | undefined> {
+/** Requests step-down instructions from a ready server. Returns undefined if the request should be retried in the next pass. */
+export async function requestStepDown(options: StepDownCall): Promise<StepDownResponse | undefined> {
   const { rolesEpoch, wish } = options;
   const body = encodeCbor({ rolesEpoch, wish } satisfies StepDownRequest);
   try {
@@ -115,7 +115,7 @@ export async function askToStepDown(options: StepDownCall): Promise<StepDownResp
       body,
       signal: options.signal,
     };
-    return StepDownResponse.parse(decodeCbor(await options.peers.ask(call)));
+    return StepDownResponse.parse(decodeCbor(await options.peers.request(call)));
   } catch (error) {
     if (error instanceof PeerApiError && error.status === 503) return undefined;
     throw error;

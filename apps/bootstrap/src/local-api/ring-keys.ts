@@ -15,12 +15,12 @@ export function ringKeyReport(view: View, { ringKey }: NodeProtocolStatus): Ring
     ...(ringKey.madeAt !== undefined && { madeAtMs: ringKey.madeAt }),
     members: view.roster().map(({ nodeId }) => {
       const member = view.find(nodeId)?.member;
-      const held = member?.description?.ringKeyId;
+      const keyId = member?.description?.ringKeyId;
       return {
         name: nodeName(nodeId),
         status: healthOf(member?.status ?? "failed"),
-        ...(held !== undefined && { number: ringKeyNumber(held) }),
-        isNewest: held !== undefined && held >= ringKey.newest,
+        ...(keyId !== undefined && { number: ringKeyNumber(keyId) }),
+        isNewest: keyId !== undefined && keyId >= ringKey.newest,
       };
     }),
   };

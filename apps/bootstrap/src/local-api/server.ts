@@ -128,10 +128,10 @@ async function respond(
   const send = (status: number, body: unknown): void => {
     response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
   };
-  const refuse = (status: number, problem: LocalApiProblem): void => send(status, problem);
+  const reject = (status: number, problem: LocalApiProblem): void => send(status, problem);
   try {
     const endpoint = findEndpoint(request.method ?? "", request.url ?? "", access);
-    if (typeof endpoint !== "string") return refuse(endpoint.status, endpoint.problem);
+    if (typeof endpoint !== "string") return reject(endpoint.status, endpoint.problem);
     const disconnected = new AbortController();
     response.on("close", () => disconnected.abort(new Error("the client closed the connection")));
     send(
@@ -139,11 +139,11 @@ async function respond(
       await dispatch(options.handlers, endpoint, request, AbortSignal.any([signal, disconnected.signal])),
     );
   } catch (error) {
-    if (error instanceof PeerApiError) return refuse(error.status, { error: describeError(error) });
+    if (error instanceof PeerApiError) return reject(error.status, { error: describeError(error) });
     if (error instanceof z.ZodError)
-      return refuse(400, { error: `the request is malformed: ${z.prettifyError(error)}` });
+      return reject(400, { error: `the request is malformed: ${z.prettifyError(error)}` });
     options.logger.warn("local request failed", { url: request.url, error: describeError(error) });
-    refuse(503, { error: describeError(error) });
+    reject(503, { error: describeError(error) });
   }
 }
 

@@ -38,7 +38,7 @@ export async function fetchSupportReport(
   const found = view.members().find(({ member }) => member.name === node);
   if (!found) throw new PeerApiError(400, `${node} is not a member`);
   const call = { to: found.member.nodeId, address: found.meshAddress, topic: SUPPORT_TOPIC };
-  const report = await peers.ask({ ...call, body: new Uint8Array(), signal }).catch((cause: unknown) => {
+  const report = await peers.request({ ...call, body: new Uint8Array(), signal }).catch((cause: unknown) => {
     if (!(cause instanceof PeerApiError) || cause.status !== 404) throw cause;
     throw new PeerApiError(409, "its version has no support bundles; upgrade it");
   });

@@ -9,7 +9,7 @@ import { CHANGE_FIELD, toHex, type Clock, type Instant, type Logger } from "@clu
 import type { UnderlayLink } from "../host/inventory.ts";
 import { costOf, hostOf, pathsTo, type AnnouncedLinks, type Path } from "./path-choice.ts";
 
-/** A better path must respond in this many consecutive passes, so that a loose cable is not used. */
+/** A better path must respond in this many consecutive passes, so that a flapping link is not used. */
 const STABLE_ROUNDS = 3;
 /** Packets in flight on the old path can make WireGuard roam back, so a move is repeated this often before a pause. */
 const QUICK_MOVES = 10;

@@ -32,7 +32,7 @@ const ETCD_METRICS = "http://127.0.0.1:2381/metrics";
 const TIMEOUT_MS = 10_000;
 /** After a start, Kubernetes has the CPU to itself for at most this long. */
 const HEAD_START_MS = 120_000;
-/** Any pod can ask for the targets, and must not load the API that way. */
+/** Any pod can request the targets, and must not load the API that way. */
 const TARGETS_LIFE_MS = 10_000;
 
 export interface MonitoringOptions {

@@ -25,7 +25,7 @@ export class PeerApiClient {
   }
 
   /** Sends a request and returns the decrypted response. Throws a PeerApiError with the peer's reason if it is rejected. */
-  async ask(call: PeerCall): Promise<Uint8Array> {
+  async request(call: PeerCall): Promise<Uint8Array> {
     const nonce = this.#rng.bytes(16);
     const request = { to: call.to, topic: call.topic, nonce, body: call.body };
     const response = await fetch(`http://${call.address}:${PEER_API_PORT}/`, {

@@ -8,14 +8,14 @@ type Recipient = Pick<PeerCall, "to" | "address">;
  * final rejection (4xx) immediately, and otherwise the last server's error, or a PeerApiError (503) if there is no server.
  */
 export async function requestWithFailover(
-  peers: Pick<PeerApiClient, "ask">,
+  peers: Pick<PeerApiClient, "request">,
   servers: readonly Recipient[],
   request: Omit<PeerCall, keyof Recipient>,
 ): Promise<Uint8Array> {
   let failure: unknown = new PeerApiError(503, "no server is responding yet");
   for (const server of servers) {
     try {
-      return await peers.ask({ ...server, ...request });
+      return await peers.request({ ...server, ...request });
     } catch (error) {
       if (request.signal.aborted || (error instanceof PeerApiError && error.status < 500)) throw error;
       failure = error;

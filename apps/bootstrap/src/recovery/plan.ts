@@ -71,23 +71,23 @@ export function planRecovery(observed: RecoveryObserved): RecoveryPlan {
   const lost = names.filter((name) => name !== self && !healthyVoters.includes(name));
   const majority = Math.floor(names.length / 2) + 1;
   const state = describe(names.length, healthyVoters.length, majority, lost);
-  const refuse = (reason: string): RecoveryPlan => ({ kind: "refuse", reason, lost, state });
+  const reject = (reason: string): RecoveryPlan => ({ kind: "refuse", reason, lost, state });
   if (role !== "server")
-    return refuse(`this node is not a server; run the command on one of ${servers.join(", ")}`);
+    return reject(`this node is not a server; run the command on one of ${servers.join(", ")}`);
   if (!hasAuthorityKey)
-    return refuse("this node does not have the authority key, so other nodes would reject the recovery");
-  if (healthyVoters.length >= majority) return refuse("etcd has quorum, so there is nothing to recover");
+    return reject("this node does not have the authority key, so other nodes would reject the recovery");
+  if (healthyVoters.length >= majority) return reject("etcd has quorum, so there is nothing to recover");
   const reachable = names.filter((name) => name === self || alive.includes(name));
   const others = reachable.filter((name) => name !== self);
   if (reachable.length >= majority && others.length > 0) {
-    return refuse(
+    return reject(
       `${others.join(" and ")} still respond${others.length === 1 ? "s" : ""}: quorum returns without data loss once ` +
         "etcd runs there again",
     );
   }
   const source = wanted === undefined ? sources[0] : sources.find(({ name }) => name === wanted);
   if (!source) {
-    return refuse(
+    return reject(
       wanted === undefined
         ? "this node has no etcd data and no snapshot"
         : `no snapshot ${wanted} was found on this node or any reachable node; there ${nameSources(sources)}`,

@@ -30,7 +30,7 @@ export interface ClusterOptions {
   readonly view: View;
   readonly distribution: Distribution;
   readonly controlPlane: () => ControlPlane;
-  readonly peers: Pick<PeerApiClient, "ask">;
+  readonly peers: Pick<PeerApiClient, "request">;
   readonly timeouts: Timeouts;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -101,7 +101,13 @@ async function orderPeer(
   if (address === undefined) return undefined;
   const signal = timeouts.signal(RESPONSE_TIMEOUT_MS);
   try {
-    const response = await peers.ask({ to, address, topic: RELEASE_TOPIC, body: encodeCbor(order), signal });
+    const response = await peers.request({
+      to,
+      address,
+      topic: RELEASE_TOPIC,
+      body: encodeCbor(order),
+      signal,
+    });
     return NodeProgress.parse(decodeCbor(response));
   } catch (error) {
     if (!(error instanceof PeerApiError && error.status === 404)) throw error;

@@ -1,4 +1,4 @@
-/** What the rollout needs from a node's package management. Every error says what failed and what to do. */
+/** What the rollout needs from a node's package management. Every error reports what failed and what to do. */
 export interface ReleaseInstaller {
   /** The installed version of the package cluster-os. */
   version(): Promise<string>;
@@ -8,7 +8,7 @@ export interface ReleaseInstaller {
    */
   check(bundle: string, options: { readonly debian: boolean }): Promise<BundleCheck>;
   /**
-   * Arms the rollback, then installs outside bootstrap's process, and reboots if `check` said so. Resolves once `attempt` returns
+   * Arms the rollback, then installs outside bootstrap's process, and reboots if `check` requires it. Resolves once `attempt` returns
    * this ID.
    */
   start(bundle: string, options: InstallOptions): Promise<void>;

@@ -63,6 +63,6 @@ export function requireNextRelease(installed: string, target: string): void {
   );
 }
 
-export function stallRefusal(node: string, reason: string): string {
+export function stallRejection(node: string, reason: string): string {
   return `${node} needs a reboot, and ${reason}. Repeat the upgrade with --yes to accept that`;
 }

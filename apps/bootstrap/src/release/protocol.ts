@@ -16,7 +16,7 @@ const Release = z.looseObject({
 });
 export type Release = z.infer<typeof Release>;
 
-/** From the leader to a node. Repeating an order only asks for the progress. */
+/** From the leader to a node. Repeating an order only queries the progress. */
 export const ReleaseOrder = z.object({
   action: z.enum(["prepare", "install", "confirm"]),
   release: Release,

@@ -5,7 +5,7 @@ import {
   inUpgradeOrder,
   lostCondition,
   settleSeconds,
-  stallRefusal,
+  stallRejection,
   unhealthyNode,
   type ReleaseNode,
 } from "./plan.ts";
@@ -61,19 +61,19 @@ export class ReleaseRollout {
   /** Takes one step, and returns the state to store. */
   async step(rollout: RolloutState): Promise<RolloutState> {
     const { cluster, self } = this.#options;
-    const { release, turn, state } = rollout;
+    const { release, turn: current, state } = rollout;
     const hasEnded = state === "none" || state === "stopped";
-    if (hasEnded && !turn) return rollout;
+    if (hasEnded && !current) return rollout;
     if (this.#id !== release.id) this.#prepared.clear();
     this.#id = release.id;
     const nodes = inUpgradeOrder(await cluster.nodes(), self);
-    const node = nodes.find(({ name }) => name === turn?.node);
+    const node = nodes.find(({ name }) => name === current?.node);
     let change: Change;
-    if (!turn) change = await this.#chooseNext(rollout, nodes);
-    else if (hasEnded) change = await this.#cleanUp(rollout, turn, node);
-    else if (!node) change = stopped(`${turn.node} left the cluster during its upgrade`);
-    else if (turn.conditions) change = await this.#install(rollout, turn, node);
-    else change = await this.#clearForInstall(rollout, turn, node, nodes);
+    if (!current) change = await this.#chooseNext(rollout, nodes);
+    else if (hasEnded) change = await this.#cleanUp(rollout, current, node);
+    else if (!node) change = stopped(`${current.node} left the cluster during its upgrade`);
+    else if (current.conditions) change = await this.#install(rollout, current, node);
+    else change = await this.#clearForInstall(rollout, current, node, nodes);
     return { ...rollout, ...change };
   }
 
@@ -91,8 +91,8 @@ export class ReleaseRollout {
       return { state: "done", wasDone: true, what: skipped.length === 0 ? "all nodes are upgraded" : others };
     }
     const obstacle = (await this.#unacceptedStall(rollout, online)) ?? (await this.#gate(nodes));
-    const turn = { node: next.name, needsReboot: this.#prepared.get(next.name) === true };
-    return obstacle ?? { ...upgrading(`${next.name} is next`), turn };
+    const current = { node: next.name, needsReboot: this.#prepared.get(next.name) === true };
+    return obstacle ?? { ...upgrading(`${next.name} is next`), turn: current };
   }
 
   /** Undefined once every node has checked the bundle. Late nodes that reject it are added to `skipped`. */
@@ -125,7 +125,7 @@ export class ReleaseRollout {
     if (acceptStall || rebooting.length === 0) return undefined;
     const mayStop = await this.#options.cluster.storage();
     const needed = rebooting.find(({ name }) => mayStop(name).verdict === "confirm");
-    return needed && stopped(stallRefusal(needed.name, mayStop(needed.name).reason));
+    return needed && stopped(stallRejection(needed.name, mayStop(needed.name).reason));
   }
 
   async #gate(nodes: readonly ReleaseNode[]): Promise<Change | undefined> {
@@ -139,19 +139,20 @@ export class ReleaseRollout {
   /** A drain can take days, so the gate is checked throughout. */
   async #clearForInstall(
     rollout: RolloutState,
-    turn: CurrentNode,
+    current: CurrentNode,
     node: ReleaseNode,
     nodes: readonly ReleaseNode[],
   ): Promise<Change> {
-    if (!node.isAlive) return this.#releaseNode(turn, node);
+    if (!node.isAlive) return this.#releaseNode(current, node);
     const obstacle =
-      (await this.#gate(nodes)) ?? (turn.needsReboot ? await this.#drain(rollout, node, nodes) : undefined);
+      (await this.#gate(nodes)) ??
+      (current.needsReboot ? await this.#drain(rollout, node, nodes) : undefined);
     if (obstacle) return obstacle;
     if (node.role === "server" && !(await this.#options.cluster.lock(node)))
       return waiting("another node is changing the control plane");
     return {
       ...upgrading(`${node.name}: installing`),
-      turn: { ...turn, conditions: conditionsToKeep(node) },
+      turn: { ...current, conditions: conditionsToKeep(node) },
     };
   }
 
@@ -168,38 +169,38 @@ export class ReleaseRollout {
       nodes.filter(({ isAlive }) => isAlive).length > 1 ? await cluster.evict(name) : undefined;
     if (remaining !== undefined) return waiting(`${name} needs a reboot, and still has pods: ${remaining}`);
     const { verdict, reason } = (await cluster.storage())(name);
-    if (verdict === "confirm") return rollout.acceptStall ? undefined : stopped(stallRefusal(name, reason));
+    if (verdict === "confirm") return rollout.acceptStall ? undefined : stopped(stallRejection(name, reason));
     return verdict === "yes" ? undefined : waiting(`${name} cannot reboot yet: ${reason}`);
   }
 
-  async #install(rollout: RolloutState, turn: CurrentNode, node: ReleaseNode): Promise<Change> {
+  async #install(rollout: RolloutState, current: CurrentNode, node: ReleaseNode): Promise<Change> {
     const { name } = node;
     if (node.role === "server") await this.#options.cluster.lock(node);
     const response = await this.#order(rollout, node, "install");
-    if (response?.state === "trial") return this.#evaluateTrial(rollout, turn, node, response.startedAt);
+    if (response?.state === "trial") return this.#evaluateTrial(rollout, current, node, response.startedAt);
     this.#healthy = undefined;
     if (response?.state === "current") {
       const upgraded = [...rollout.upgraded, name];
-      return { ...upgrading(`${name} is upgraded`), ...(await this.#releaseNode(turn, node)), upgraded };
+      return { ...upgrading(`${name} is upgraded`), ...(await this.#releaseNode(current, node)), upgraded };
     }
     if (response?.state === "failed") {
-      const seen = turn.problem === undefined ? "" : ` (last seen: ${turn.problem})`;
-      return { ...stopped(`${name}: ${response.what}${seen}`), ...(await this.#releaseNode(turn, node)) };
+      const seen = current.problem === undefined ? "" : ` (last seen: ${current.problem})`;
+      return { ...stopped(`${name}: ${response.what}${seen}`), ...(await this.#releaseNode(current, node)) };
     }
     // The rollback also restarts bootstrap, which must not hide an earlier problem.
-    const problem = turn.problem ?? (response ? undefined : activityOf(response));
-    return { ...upgrading(`${name}: ${activityOf(response)}`), turn: { ...turn, problem } };
+    const problem = current.problem ?? (response ? undefined : activityOf(response));
+    return { ...upgrading(`${name}: ${activityOf(response)}`), turn: { ...current, problem } };
   }
 
   async #evaluateTrial(
     rollout: RolloutState,
-    turn: CurrentNode,
+    current: CurrentNode,
     node: ReleaseNode,
     startedAt: number,
   ): Promise<Change> {
     const { cluster, clock, timeouts } = this.#options;
     const problem =
-      lostCondition(node, turn.conditions ?? []) ??
+      lostCondition(node, current.conditions ?? []) ??
       (node.role === "server" ? await cluster.controlPlaneProblem() : undefined);
     const process = `${rollout.release.id} ${node.name} ${startedAt}`;
     if (problem !== undefined) this.#healthy = undefined;
@@ -208,28 +209,32 @@ export class ReleaseRollout {
       await this.#order(rollout, node, "confirm");
     return {
       ...upgrading(`${node.name}: ${problem ?? "checking that it stays healthy"}`),
-      turn: { ...turn, problem },
+      turn: { ...current, problem },
     };
   }
 
   /** After a stop or a cancellation. A node whose rollback may still reboot it stays cordoned. */
-  async #cleanUp(rollout: RolloutState, turn: CurrentNode, node: ReleaseNode | undefined): Promise<Change> {
-    if (node && turn.needsReboot && turn.conditions) {
+  async #cleanUp(
+    rollout: RolloutState,
+    current: CurrentNode,
+    node: ReleaseNode | undefined,
+  ): Promise<Change> {
+    if (node && current.needsReboot && current.conditions) {
       const response = await this.#order(rollout, node, "prepare");
       if (!response || response.state === "trial" || response.state === "working") return {};
     }
-    return this.#releaseNode(turn, node);
+    return this.#releaseNode(current, node);
   }
 
-  async #releaseNode(turn: CurrentNode, node: ReleaseNode | undefined): Promise<Change> {
+  async #releaseNode(current: CurrentNode, node: ReleaseNode | undefined): Promise<Change> {
     const { cluster } = this.#options;
-    if (turn.needsReboot) await cluster.uncordon(turn.node);
+    if (current.needsReboot) await cluster.uncordon(current.node);
     if (node?.role === "server") await cluster.unlock(node);
     return { turn: undefined };
   }
 
   #order(
-    { release, from, upgraded, turn }: RolloutState,
+    { release, from, upgraded, turn: current }: RolloutState,
     node: ReleaseNode,
     action: ReleaseOrder["action"],
   ): Promise<NodeProgress | undefined> {
@@ -238,7 +243,7 @@ export class ReleaseRollout {
       action,
       release,
       holders,
-      isDrained: turn?.needsReboot === true,
+      isDrained: current?.needsReboot === true,
     });
   }
 }

@@ -62,7 +62,7 @@ export class AutopilotRunner {
     if (!roles || !view.epoch.isEstablished) return;
     const { autopilot, clock } = this.#options;
     const watches = this.#watches;
-    // The leader publishes its plan in the ClusterConfiguration, which tells a follower that nodes have changed.
+    // The leader publishes its plan in the ClusterConfiguration, which notifies a follower that nodes have changed.
     const ofNodes = isLeader ? [watches.nodes, watches.clusterNodes] : [];
     const revisions = [watches.roles, watches.retiring, watches.configuration, ...ofNodes].map(
       ({ revision }) => revision,

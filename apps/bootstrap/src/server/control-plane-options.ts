@@ -18,8 +18,8 @@ export interface ControlPlaneOptions {
   readonly manifestsPath: string;
   /** Whether this node's API server is ready. */
   readonly isReady: () => boolean;
-  /** Asks a member to register its Kubernetes Node again. */
-  readonly askToRegister: (nodeId: NodeId) => Promise<void>;
+  /** Requests that a member register its Kubernetes Node again. */
+  readonly requestRegistration: (nodeId: NodeId) => Promise<void>;
   readonly trust: Trust;
   readonly settings: ClusterSettings;
   /** The `users` of the config file. */

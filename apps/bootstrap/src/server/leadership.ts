@@ -49,13 +49,13 @@ export class HeldLease {
   async tryHold(now: Instant, wallTime: number): Promise<boolean> {
     const { holder, durationSeconds } = this.#options;
     const renewTime = microTime(wallTime);
-    const held = { holderIdentity: holder, leaseDurationSeconds: durationSeconds, renewTime };
+    const spec = { holderIdentity: holder, leaseDurationSeconds: durationSeconds, renewTime };
     const written = this.#written;
     if (written) {
-      if (await this.#replace(written, { ...written.spec, ...held })) return true;
+      if (await this.#replace(written, { ...written.spec, ...spec })) return true;
     } else if (this.isSeenRenewed(now) && this.#watched?.holder !== holder) return false;
     const found = await this.#read();
-    if (!found) return this.#create({ ...held, acquireTime: renewTime });
+    if (!found) return this.#create({ ...spec, acquireTime: renewTime });
     const current = found.spec ?? {};
     this.#observed = observeValue(this.#observed, current.renewTime, now);
     const isFree =
@@ -64,7 +64,7 @@ export class HeldLease {
     const isMine = current.holderIdentity === holder;
     if (!isMine && !isFree) return false;
     const taken = { acquireTime: renewTime, leaseTransitions: (current.leaseTransitions ?? 0) + 1 };
-    return this.#replace(found, { ...current, ...held, ...(!isMine && taken) });
+    return this.#replace(found, { ...current, ...spec, ...(!isMine && taken) });
   }
 
   /** Releases the Lease, so that the next holder need not wait for it to expire. Throws if that could not be written. */

@@ -17,8 +17,8 @@ export interface NodeRestorationOptions {
   readonly readyServers: () => readonly NodeId[];
   /** Labels of a server's Node that its kubelet may not set itself. */
   readonly serverLabels: readonly string[];
-  /** Asks a member to register its Node again. */
-  readonly askToRegister: (nodeId: NodeId) => Promise<void>;
+  /** Requests that a member register its Node again. */
+  readonly requestRegistration: (nodeId: NodeId) => Promise<void>;
   readonly timeouts: Timeouts;
   readonly logger: Logger;
 }
@@ -26,7 +26,7 @@ export interface NodeRestorationOptions {
 /** Restores the deleted Kubernetes Node of a running member. Runs on the leader. */
 export class NodeRestoration {
   readonly #options: NodeRestorationOptions;
-  /** For each ready member: when to ask it to register, or "present" while it has a Node. */
+  /** For each ready member: when to request its registration, or "present" while it has a Node. */
   #members = new Map<NodeId, number | "present">();
 
   constructor(options: NodeRestorationOptions) {
@@ -61,7 +61,7 @@ export class NodeRestoration {
   }
 
   async #requestRegistration(nodeId: NodeId, now: number): Promise<void> {
-    const { kube, askToRegister, timeouts, logger } = this.#options;
+    const { kube, requestRegistration, timeouts, logger } = this.#options;
     const name = nodeName(nodeId);
     const clusterNode = await kube.find(CLUSTER_NODES, { name });
     this.#members.set(nodeId, now + timeouts.ms(STARTING_MS));
@@ -71,7 +71,7 @@ export class NodeRestoration {
     if (await kube.find(RESOURCES.node, { name })) return;
     logger.info("a running node has no Kubernetes Node; asking it to register again", { node: name });
     // Not awaited: the leader must renew its Lease, however long the member takes to respond.
-    askToRegister(nodeId).catch((error: unknown) =>
+    requestRegistration(nodeId).catch((error: unknown) =>
       logger.warn("could not ask the node to register again", { node: name, error: describeError(error) }),
     );
   }

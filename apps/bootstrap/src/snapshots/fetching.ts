@@ -53,7 +53,7 @@ export function snapshotSource({
   };
 }
 
-type Peers = Pick<PeerApiClient, "ask">;
+type Peers = Pick<PeerApiClient, "request">;
 
 /** Lists the snapshots that another node stores. Invalid names are dropped. */
 export async function listSnapshots(
@@ -61,7 +61,7 @@ export async function listSnapshots(
   { nodeId: to, address }: Holder,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const response = await peers.ask({ to, address, topic: LIST_TOPIC, body: encodeCbor({}), signal });
+  const response = await peers.request({ to, address, topic: LIST_TOPIC, body: encodeCbor({}), signal });
   return SnapshotList.parse(decodeCbor(response)).names.filter((name) => timeOfName(name) !== undefined);
 }
 
@@ -77,9 +77,9 @@ export function fetchSnapshot({ peers, name, signal, ...file }: SnapshotFetch): 
   return fetchFile({
     ...file,
     what: `snapshot ${name}`,
-    ask: async ({ nodeId: to, address }, offset) => {
+    request: async ({ nodeId: to, address }, offset) => {
       const body = encodeCbor({ name, offset } satisfies SnapshotRead);
-      const response = await peers.ask({ to, address, topic: READ_TOPIC, body, signal: signal() });
+      const response = await peers.request({ to, address, topic: READ_TOPIC, body, signal: signal() });
       return FilePiece.parse(decodeCbor(response));
     },
   });

@@ -26,7 +26,7 @@ export interface SnapshotManagerOptions {
   readonly distribution: Pick<Distribution, "snapshot">;
   readonly controlPlane: () => Pick<ControlPlane, "leads">;
   readonly trust: Pick<Trust, "authoritySeed" | "genesis">;
-  readonly peers: Pick<PeerApiClient, "ask">;
+  readonly peers: Pick<PeerApiClient, "request">;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;

@@ -19,7 +19,7 @@ export function isSnapshotDue(
   return !stored.some(({ takenAt }) => takenAt <= now && now - takenAt < intervalMs);
 }
 
-/** Returns the snapshots to delete. The newest one is always retained, whatever the clock says. */
+/** Returns the snapshots to delete. The newest one is always retained, regardless of the clock. */
 export function snapshotsToPrune(stored: readonly StoredSnapshot[], now: number): readonly StoredSnapshot[] {
   const sorted = stored.toSorted((left, right) => right.takenAt - left.takenAt);
   const days = new Set<number>();

@@ -32,7 +32,7 @@ export function snapshotReceiver({ pieces, isServer, onReceived }: SnapshotRecei
 }
 
 export interface SnapshotSend {
-  readonly peers: Pick<PeerApiClient, "ask">;
+  readonly peers: Pick<PeerApiClient, "request">;
   readonly to: NodeId;
   readonly address: string;
   readonly name: string;
@@ -46,7 +46,7 @@ export async function sendSnapshot({ peers, to, address, name, path, signal }: S
   const sha256 = await hashOfFile(path);
   const send = async (offset: number, bytes: Uint8Array): Promise<number> => {
     const body = encodeCbor({ name, size, sha256, offset, bytes } satisfies SnapshotPart);
-    const response = await peers.ask({ to, address, topic: SNAPSHOT_TOPIC, body, signal });
+    const response = await peers.request({ to, address, topic: SNAPSHOT_TOPIC, body, signal });
     return SnapshotPartResponse.parse(decodeCbor(response)).next;
   };
   let offset = await send(0, new Uint8Array());

@@ -19,13 +19,13 @@ export function clockHandler(clock: Clock): PeerHandler {
 
 /** Measures how far this clock is ahead of another node's, in milliseconds. */
 export async function measureClockOffset(
-  peers: Pick<PeerApiClient, "ask">,
+  peers: Pick<PeerApiClient, "request">,
   clock: Clock,
   to: { readonly nodeId: NodeId; readonly meshAddress: string },
   signal: AbortSignal,
 ): Promise<number> {
-  const askedAt = clock.wallTime();
+  const sentAt = clock.wallTime();
   const call = { to: to.nodeId, address: to.meshAddress, topic: CLOCK_TOPIC, body: new Uint8Array(), signal };
-  const { wallTime } = ClockResponse.parse(decodeCbor(await peers.ask(call)));
-  return clockOffset({ askedAt, answeredAt: clock.wallTime(), theirs: wallTime });
+  const { wallTime } = ClockResponse.parse(decodeCbor(await peers.request(call)));
+  return clockOffset({ askedAt: sentAt, answeredAt: clock.wallTime(), theirs: wallTime });
 }

@@ -42,7 +42,7 @@ interface UpgradeOptions {
   readonly view: View;
   readonly distribution: Distribution;
   readonly controlPlane: () => ControlPlane;
-  readonly peers: Pick<PeerApiClient, "ask">;
+  readonly peers: Pick<PeerApiClient, "request">;
   readonly manager: PackageManager;
   readonly timeouts: Timeouts;
   readonly step: (name: string) => void;
@@ -152,14 +152,17 @@ export class UpgradeModule implements Module {
     const rejection = await this.#reasonToReject(version, kube);
     if (rejection !== undefined) throw new PeerApiError(409, `cannot upgrade: ${rejection}`);
     const from = nodeName(this.#options.self);
-    const ask = new Date(this.#options.clock.wallTime()).toISOString();
+    const requestedAt = new Date(this.#options.clock.wallTime()).toISOString();
     if (confirmed === true) {
       const sha256 = await this.#packages.add(file);
-      await new UpgradeObject(kube).request({ version, sha256, from, ask }, this.#deadline());
+      await new UpgradeObject(kube).request({ version, sha256, from, ask: requestedAt }, this.#deadline());
       await this.#packages.keepOnly(sha256);
       return this.#report();
     }
-    const report = await this.#rollout.report({ version, sha256: "", from, ask }, this.#deadline());
+    const report = await this.#rollout.report(
+      { version, sha256: "", from, ask: requestedAt },
+      this.#deadline(),
+    );
     return { ...report, state: report.state === "done" ? "done" : "planned" };
   }
 
@@ -206,7 +209,7 @@ export class UpgradeModule implements Module {
       body: encodeCbor(order),
       signal: deadline,
     };
-    return UpgradeProgress.parse(decodeCbor(await peers.ask(call)));
+    return UpgradeProgress.parse(decodeCbor(await peers.request(call)));
   }
 
   #holders(names: readonly string[]): readonly Holder[] {

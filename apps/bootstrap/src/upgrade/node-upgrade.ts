@@ -38,7 +38,7 @@ type Part = UpgradeOrder["part"];
 type Stage =
   | { readonly kind: "preparing"; readonly what: string }
   | { readonly kind: "prepared"; readonly part: UpgradePart; readonly tries: number; readonly what: string }
-  | { readonly kind: "failed"; readonly why: string; readonly ask: string };
+  | { readonly kind: "failed"; readonly why: string; readonly requestId: string };
 
 /** Upgrades this node's Kubernetes one component at a time, as the leader orders. */
 export class KubernetesNodeUpgrade {
@@ -92,7 +92,8 @@ export class KubernetesNodeUpgrade {
       this.#stage = undefined;
       return { state: "done", what: order.version };
     }
-    if (stage?.kind === "failed" && stage.ask === order.ask) return { state: "failed", what: stage.why };
+    if (stage?.kind === "failed" && stage.requestId === order.ask)
+      return { state: "failed", what: stage.why };
     const what = "fetching and installing the package";
     [this.#version, this.#requestId] = [order.version, order.ask];
     this.#stage = { kind: "preparing", what };
@@ -208,7 +209,7 @@ export class KubernetesNodeUpgrade {
   #fail(error: unknown): void {
     const why = describeError(error);
     this.#options.logger.warn("could not upgrade Kubernetes on this node", { reason: why });
-    this.#stage = { kind: "failed", why, ask: this.#requestId };
+    this.#stage = { kind: "failed", why, requestId: this.#requestId };
   }
 
   /** Tries to release the lock, until that succeeds or the lock has expired. The lock is kept between attempts. */

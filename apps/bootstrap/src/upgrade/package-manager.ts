@@ -44,7 +44,7 @@ async function versionIn(file: string, wanted: string): Promise<string> {
     );
   const own = await runProgram("dpkg", ["--print-architecture"]);
   if (architecture !== own && architecture !== "all")
-    throw new Error(`${file} is for ${architecture ?? "no"} machines, and this one is ${own}`);
+    throw new Error(`${file} is for ${architecture ?? "no"} hosts, and this one is ${own}`);
   if (version === undefined)
     throw new Error(
       `${file} does not state its Kubernetes version (${VERSION_FIELD}); use a newer package that supports upgrades`,

@@ -13,7 +13,7 @@ export interface PackageStoreOptions {
   readonly directory: string;
   /** The type of the stored files. Default: Debian packages. */
   readonly kind?: typeof PACKAGES;
-  readonly peers: Pick<PeerApiClient, "ask">;
+  readonly peers: Pick<PeerApiClient, "request">;
   /** Returns the abort signal for one chunk. */
   readonly signal: () => AbortSignal;
 }
@@ -68,7 +68,7 @@ export class PackageStore {
       what: `package ${sha256}`,
       path,
       holders,
-      ask: (holder, offset) => this.#readChunk(holder, { sha256, offset }),
+      request: (holder, offset) => this.#readChunk(holder, { sha256, offset }),
       verify: async (tempPath) => {
         if (!(await isIntact(tempPath, sha256))) throw new Error("the received file has the wrong checksum");
       },
@@ -80,7 +80,7 @@ export class PackageStore {
   async #readChunk({ nodeId: to, address }: Holder, read: PackageRead): Promise<FilePiece> {
     const { peers, signal } = this.#options;
     const call = { to, address, topic: this.#kind.topic, body: encodeCbor(read), signal: signal() };
-    return FilePiece.parse(decodeCbor(await peers.ask(call)));
+    return FilePiece.parse(decodeCbor(await peers.request(call)));
   }
 
   /** Deletes all other packages. Call it once no node needs to fetch them. */

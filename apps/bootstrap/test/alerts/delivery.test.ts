@@ -185,7 +185,7 @@ describe("alerts, with Debian's Alertmanager, Prometheus and aiosmtpd", function
     );
   });
 
-  it("Prometheus's alerts reach people as text beside a failing rule, and its heartbeat does not", async () => {
+  it("Prometheus's alerts reach the receivers as text beside a failing rule, and its heartbeat does not", async () => {
     await until("the mail", () => mail().includes("<!channel> is hot; cool it"));
     await until("Slack's message", () => postedTo("slack").includes("lt;!channel"));
     await until("the heartbeat", () => postedTo("heartbeat").includes(HEARTBEAT_ALERT));

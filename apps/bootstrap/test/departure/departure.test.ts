@@ -21,7 +21,7 @@ describe("planDeparture", () => {
     plan: { reason: "n-b takes its place" },
     pause: undefined,
   };
-  const held = { reason: "no worker is healthy", held: SELF };
+  const blocked = { reason: "no worker is healthy", held: SELF };
 
   const cases: readonly [string, Partial<DepartureObserved>, string][] = [
     ["a worker leaves at once", { role: "worker", isElectedServer: false }, "go"],
@@ -56,18 +56,18 @@ describe("planDeparture", () => {
     ],
     [
       "a server without a replacement needs --anyway",
-      { plan: held },
+      { plan: blocked },
       "409: no worker is healthy; use --anyway to leave the cluster with fewer voters (three become one)",
     ],
     ["with --anyway, a server retires if autopilot allows it", { mayReduce: true }, "retire"],
     [
       "the last server cannot leave, even with --anyway",
-      { plan: held, mayReduce: true },
+      { plan: blocked, mayReduce: true },
       "409: no worker is healthy, and this is the last server, so the control plane cannot run without it",
     ],
     [
       "the failure of the replacement during the handover is reported",
-      { plan: held, isRetiring: true },
+      { plan: blocked, isRetiring: true },
       "409: no worker is healthy; use --anyway to leave the cluster with fewer voters (three become one)",
     ],
     [
@@ -184,7 +184,7 @@ describe("a departure", () => {
   it("that is rejected changes nothing, and the node remains a server", async () => {
     const departure = node.daemon();
     node.plan = { reason: "no worker is healthy", held: SELF };
-    const error = await departure.leave({}, signal).catch((refusal: unknown) => refusal);
+    const error = await departure.leave({}, signal).catch((rejection: unknown) => rejection);
     expect(error).to.have.property("status", 409);
     expect(node).to.include({ role: "server", isRetiring: false, ended: undefined });
     expect(node.calls).to.deep.equal([]);

@@ -4,7 +4,7 @@ import { generateIdentity, nodeName, type NodeId } from "@cluster-os/identity";
 import type { EtcdMemberStatus } from "@cluster-os/kubernetes";
 import { seededRng } from "@cluster-os/std";
 import { requestJoinCredentials, credentialsHandler } from "../../src/kubernetes/credentials.ts";
-import { askToStepDown, stepDownHandler } from "../../src/kubernetes/step-down.ts";
+import { requestStepDown, stepDownHandler } from "../../src/kubernetes/step-down.ts";
 import type { PeerApiClient } from "../../src/peer-api/client.ts";
 
 const [a, b, c, d] = [1, 2, 3, 4].map((seed) => generateIdentity(seededRng(seed)).nodeId) as [
@@ -49,20 +49,20 @@ class Fixture {
     record: (event: AuditEvent) => Promise.resolve(void this.recorded.push(event)),
   };
 
-  ask(role: "server" | "worker", act: "join" | "promote") {
+  request(role: "server" | "worker", operation: "join" | "promote") {
     const handle = credentialsHandler(this.#options);
-    const peers = { ask: ({ body }) => handle(d, body, signal) } as Pick<
+    const peers = { request: ({ body }) => handle(d, body, signal) } as Pick<
       PeerApiClient,
-      "ask"
+      "request"
     > as PeerApiClient;
-    const request = { role, act, epoch: 0, rolesEpoch: this.rolesEpoch };
+    const request = { role, act: operation, epoch: 0, rolesEpoch: this.rolesEpoch };
     return requestJoinCredentials({ peers, from: a, address: "10.86.0.1", request, signal });
   }
 
   stepDown(from: NodeId, mode: "demote" | "set-aside" = "demote") {
     const handle = stepDownHandler(this.#options);
-    const peers = { ask: ({ body }) => handle(from, body, signal) } as Pick<PeerApiClient, "ask">;
-    return askToStepDown({
+    const peers = { request: ({ body }) => handle(from, body, signal) } as Pick<PeerApiClient, "request">;
+    return requestStepDown({
       peers,
       from: a,
       address: "10.86.0.1",
@@ -89,7 +89,7 @@ class Fixture {
 describe("server credentials", () => {
   it("include the cluster signing key and follow the removal of the failed member; the requester's Node stays", async () => {
     const fixture = new Fixture();
-    const granted = await fixture.ask("server", "promote");
+    const granted = await fixture.request("server", "promote");
     expect(granted?.credentials.role).to.equal("server");
     expect(granted?.authoritySeed).to.deep.equal(SEED);
     expect(fixture.calls).to.deep.equal(["remove c", "no vote for d"]);
@@ -101,13 +101,13 @@ describe("server credentials", () => {
 
   it("are granted to a rejoining node after its previous membership is removed", async () => {
     const fixture = new Fixture();
-    await fixture.ask("server", "join");
+    await fixture.request("server", "join");
     expect(fixture.calls).to.deep.equal(["remove c", "remove d"]);
   });
 
   it("are not given to a worker, which gets no signing key and has only its previous membership removed", async () => {
     const fixture = new Fixture();
-    const granted = await fixture.ask("worker", "join");
+    const granted = await fixture.request("worker", "join");
     expect(granted).to.have.all.keys("credentials");
     expect(granted?.credentials.role).to.equal("worker");
     expect(fixture.calls).to.deep.equal(["remove d"]);
@@ -125,7 +125,7 @@ describe("server credentials", () => {
   for (const [what, change] of reasons) {
     it(`are deferred ${what}, and no member is removed`, async () => {
       const fixture = Object.assign(new Fixture(), change);
-      expect(await fixture.ask("server", "promote")).to.equal(undefined);
+      expect(await fixture.request("server", "promote")).to.equal(undefined);
       expect(fixture.calls).to.deep.equal([]);
       expect(fixture.recorded).to.deep.equal([]);
     });
@@ -133,7 +133,7 @@ describe("server credentials", () => {
 
   it("are denied to a node that is not elected", async () => {
     const fixture = Object.assign(new Fixture(), { servers: [a, b] });
-    const error = await fixture.ask("server", "promote").catch((caught: unknown) => caught);
+    const error = await fixture.request("server", "promote").catch((caught: unknown) => caught);
     expect(error).to.include({ name: "PeerApiError", status: 403 });
   });
 });

@@ -28,8 +28,8 @@ const base: KubernetesObserved = {
 };
 
 const settled = { isEstablished: true } as const;
-const completed = (act: OperationRecord["act"]): OperationRecord => ({
-  act,
+const completed = (operation: OperationRecord["act"]): OperationRecord => ({
+  act: operation,
   epoch: 0,
   rolesEpoch: 0,
   isComplete: true,
@@ -114,10 +114,10 @@ const table: { name: string; observed: Partial<KubernetesObserved>; expected: Pa
       observed: { ...settled, record: completed("set-aside"), readyServers: [b] },
       expected: { kind: "promote", from: b },
     },
-    ...(["promote", "demote", "set-aside"] as const).map((act) => ({
-      name: `an interrupted ${act} is recovered without a reset, so that its pods keep running`,
-      observed: { ...settled, record: { ...completed(act), isComplete: false }, readyServers: [b] },
-      expected: { kind: "recover", act, from: b } as const,
+    ...(["promote", "demote", "set-aside"] as const).map((operation) => ({
+      name: `an interrupted ${operation} is recovered without a reset, so that its pods keep running`,
+      observed: { ...settled, record: { ...completed(operation), isComplete: false }, readyServers: [b] },
+      expected: { kind: "recover", act: operation, from: b } as const,
     })),
   ];
 

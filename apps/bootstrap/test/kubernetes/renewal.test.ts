@@ -55,7 +55,7 @@ describe("whether certificates are renewed now", () => {
       const decision = evaluateRenewal(state, context);
       const how =
         decision.kind === "renew"
-          ? [decision.takesTurn && " with the slot", decision.isPressing && ", API or not"]
+          ? [decision.needsLock && " with the slot", decision.isPressing && ", API or not"]
           : [];
       expect(`${decision.kind}${how.filter(Boolean).join("")}`).to.equal(expected);
     });

@@ -45,9 +45,9 @@ class Fixture {
     this.#record = new OperationRecordFile(path);
   }
 
-  async startFrom(act: OperationRecord["act"]): Promise<void> {
-    await this.#record.write({ act, epoch: 0, rolesEpoch: 0, isComplete: true });
-    const isServer = roleAfter(act) === "server";
+  async startFrom(operation: OperationRecord["act"]): Promise<void> {
+    await this.#record.write({ act: operation, epoch: 0, rolesEpoch: 0, isComplete: true });
+    const isServer = roleAfter(operation) === "server";
     Object.assign(this, {
       kind: isServer ? "server" : "worker",
       isVoter: isServer,
@@ -164,9 +164,9 @@ class Fixture {
       distribution: this.#distribution(),
       record: {
         read: () => record.read(),
-        write: (act: OperationRecord) =>
-          this.#do(`record ${act.act} ${act.isComplete ? "done" : "begun"}`, () => {}).finally(() =>
-            record.write(act),
+        write: (operation: OperationRecord) =>
+          this.#do(`record ${operation.act} ${operation.isComplete ? "done" : "begun"}`, () => {}).finally(
+            () => record.write(operation),
           ),
         remove: () => record.remove(),
       } as Pick<OperationRecordFile, "read" | "write" | "remove"> as OperationRecordFile,
@@ -187,7 +187,7 @@ class Fixture {
         );
         return { distribution: "kubeadm", role } as never;
       },
-      askToStepDown: async (_, mode) => {
+      requestStepDown: async (_, mode) => {
         const isMember = this.isVoter && mode === "demote";
         await this.#do("permission to step down", () => (this.isVoter = isMember));
         return { isMember };

@@ -33,26 +33,26 @@ export interface Call {
 
 /** A network namespace with the real mesh, the real firewall and servers on {@link PORTS}. */
 export class Node {
-  readonly machine: LanMachine;
+  readonly host: LanMachine;
   readonly index: number;
   readonly address: string;
   readonly key: AgreementKey;
   readonly table: LanTable;
 
-  constructor(machine: LanMachine, index: number) {
-    this.machine = machine;
+  constructor(host: LanMachine, index: number) {
+    this.host = host;
     this.index = index;
     this.address = `192.0.2.${index}`;
     this.key = agreementKeyFromPrivate(new Uint8Array(32).fill(0x40 + index));
-    this.table = new LanTable(new Nftables({ table: LAN_TABLE, namespace: machine.namespace }), silentLogger);
+    this.table = new LanTable(new Nftables({ table: LAN_TABLE, namespace: host.namespace }), silentLogger);
   }
 
   run(command: string, ...args: readonly string[]): Promise<string> {
-    return ip("netns", "exec", this.machine.namespace, ...command.split(" "), ...args);
+    return ip("netns", "exec", this.host.namespace, ...command.split(" "), ...args);
   }
 
   async start(all: readonly Node[]): Promise<void> {
-    const { namespace, device } = this.machine;
+    const { namespace, device } = this.host;
     await this.run(`ip address add ${this.address}/24 dev eth0`);
     const own = { addressPlan, selfIndex: this.index };
     const peers = all.map(({ index, key, address }) => ({
@@ -107,7 +107,7 @@ export class Node {
       sshPorts: [PORTS.ssh],
       openPorts: [`${PORTS.open}/tcp`],
     });
-    return this.table.reconcile(desired && { ...desired, meshInterface: this.machine.device });
+    return this.table.reconcile(desired && { ...desired, meshInterface: this.host.device });
   }
 
   /** Returns the client's address as the server saw it, or "unreachable". */
@@ -133,7 +133,7 @@ export class Node {
     return [
       "netns",
       "exec",
-      this.machine.namespace,
+      this.host.namespace,
       "setpriv",
       `--reuid=${uid}`,
       "/usr/bin/python3",

@@ -29,7 +29,7 @@ describe("connections to a member's LAN address", function () {
     }
     this.timeout(600_000);
     lan = await Lan.open(3, await buildWireGuardGo());
-    const nodes = lan.machines.map((machine, at) => new Node(machine, at + 1));
+    const nodes = lan.machines.map((host, at) => new Node(host, at + 1));
     [a, b, old] = nodes as [Node, Node, Node];
     for (const node of nodes) await node.start(nodes);
     expect(await a.call("10.86.0.2", PORTS.wildcard)).to.equal("10.86.0.1");
@@ -41,7 +41,7 @@ describe("connections to a member's LAN address", function () {
   for (const [filter, mode] of Object.entries({ strict: 1, "loose, as in Debian": 2 })) {
     it(`use the mesh for users, whatever the server is bound to, if rp_filter is ${filter}`, async () => {
       for (const node of [a, b])
-        for (const name of ["all", "eth0", node.machine.device])
+        for (const name of ["all", "eth0", node.host.device])
           await node.run(`sysctl -w net.ipv4.conf.${name}.rp_filter=${mode}`);
       for (const port of [PORTS.wildcard, PORTS.bound]) {
         expect(await path(a, b, port)).to.equal("mesh");
@@ -108,14 +108,14 @@ describe("connections to a member's LAN address", function () {
   it("keep their rules when bootstrap restarts", async () => {
     const listing = () => a.run("nft --handle list table ip cluster_os_lan");
     const before = await listing();
-    const restarted = new Node(a.machine, a.index);
+    const restarted = new Node(a.host, a.index);
     expect([...(await restarted.table.peers())]).to.deep.equal([["10.112.2.0", b.address]]);
     await restarted.translate([b]);
     expect([restarted.table.address, await listing()]).to.deep.equal([a.address, before]);
   });
 
   it("leave the mesh and the firewall working if nft rejects the rules", async () => {
-    const invalid = new Node(b.machine, 256);
+    const invalid = new Node(b.host, 256);
     for (let attempt = 1; attempt < MAX_ATTEMPTS; attempt += 1)
       expect(await a.translate([invalid]).catch(String)).to.contain("nft rejected the rules");
     await a.translate([invalid]);
@@ -128,7 +128,7 @@ describe("connections to a member's LAN address", function () {
 
   it("are not sent unencrypted while the mesh is down, when SSH still works", async () => {
     await a.run(`ip route add default via ${old.address}`);
-    await lan?.stopDaemon(a.machine.device);
+    await lan?.stopDaemon(a.host.device);
     const before = await a.plainPackets();
     expect(await a.call(b.address, PORTS.bound, { ...BLOCKED, protocol: "udp" })).to.equal("unreachable");
     expect(await a.plainPackets()).to.equal(before);

@@ -17,7 +17,7 @@ describe("the local API", () => {
   let directory: string;
   let sockets: { readonly group: string; readonly root: string };
   let serving: AsyncDisposable;
-  const answers: LocalApiHandlers = {
+  const handlers: LocalApiHandlers = {
     testAlerts: () => Promise.resolve({ server: "n-a", deliveries: [], problems: [] }),
     openBackupDisk: () => Promise.resolve({ node: "n-a", url: "", password: "" }),
     supportReport: ({ node }) => Promise.resolve({ report: node }),
@@ -36,7 +36,7 @@ describe("the local API", () => {
     cancelRelease: () => Promise.reject(new Error("not a server")),
     upgradeKubernetes: ({ package: file }) => Promise.reject(new PeerApiError(400, `${file} is no package`)),
     pending: () => Promise.resolve([]),
-    approve: ({ node }) => Promise.reject(new PeerApiError(409, `nobody called ${node} waits`)),
+    approve: ({ node }) => Promise.reject(new PeerApiError(409, `no node named ${node} is pending`)),
     joinKeys: () => Promise.resolve([]),
     rotateJoinKey: () => Promise.resolve([]),
     audit: () => Promise.resolve({ genesis: "", entries: [] }),
@@ -46,7 +46,7 @@ describe("the local API", () => {
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), "bootstrap-api-"));
     sockets = { group: join(directory, "bootstrap.sock"), root: join(directory, "root.sock") };
-    serving = await serveLocalApi({ sockets, handlers: answers, logger: silentLogger });
+    serving = await serveLocalApi({ sockets, handlers: handlers, logger: silentLogger });
   });
   afterEach(async () => {
     await serving[Symbol.asyncDispose]();
@@ -117,7 +117,7 @@ describe("the local API", () => {
   it("replaces a socket that a killed process left behind", async () => {
     await serving[Symbol.asyncDispose]();
     await writeFile(sockets.group, "");
-    serving = await serveLocalApi({ sockets, handlers: answers, logger: silentLogger });
+    serving = await serveLocalApi({ sockets, handlers: handlers, logger: silentLogger });
     expect(await new LocalApiClient({ socketPath: sockets.group }).cluster()).to.deep.equal(CLUSTER);
   });
 });

@@ -23,7 +23,7 @@ const PORT = 51820;
 
 /** A node with `eth0` and `wlan0` on the same bridge, as behind a home router. */
 class Node {
-  readonly machine: LanMachine;
+  readonly host: LanMachine;
   readonly number: number;
   readonly key;
   readonly address: string;
@@ -33,14 +33,14 @@ class Node {
   /** An older version announces no links and chooses no paths. */
   isOld = false;
 
-  constructor(machine: LanMachine, number: number) {
-    this.machine = machine;
+  constructor(host: LanMachine, number: number) {
+    this.host = host;
     this.number = number;
     this.key = agreementKeyFromPrivate(new Uint8Array(32).fill(0x40 + number));
     this.address = `10.86.0.${number}`;
     this.selector = new PathSelector({
       device,
-      interfaceName: machine.device,
+      interfaceName: host.device,
       links: () => this.links,
       peers: () => {
         const { key, address, links, isOld } = this.other;
@@ -56,16 +56,16 @@ class Node {
 
   get links() {
     const wifi = { name: "wlan0", isWireless: true, cidrs: [`fe80::${this.number}/64`] };
-    const cable = { name: "eth0", isWireless: false, cidrs: [`${this.machine.linkLocal}/64`] };
-    return this.isPlugged ? [wifi, cable] : [wifi];
+    const wired = { name: "eth0", isWireless: false, cidrs: [`${this.host.linkLocal}/64`] };
+    return this.isPlugged ? [wifi, wired] : [wifi];
   }
 
   get #bridge(): string {
-    return this.machine.namespace.replace(/m\d+$/, "lan");
+    return this.host.namespace.replace(/m\d+$/, "lan");
   }
 
   async start(): Promise<void> {
-    const { namespace, device: name } = this.machine;
+    const { namespace, device: name } = this.host;
     const run = (where: string, command: string) => ip("-n", where, ...command.split(" "));
     await run(
       this.#bridge,
@@ -91,7 +91,7 @@ class Node {
   }
 
   async ping(...args: readonly string[]): Promise<boolean> {
-    return !(await execa("ip", ["netns", "exec", this.machine.namespace, "ping", ...args], { reject: false }))
+    return !(await execa("ip", ["netns", "exec", this.host.namespace, "ping", ...args], { reject: false }))
       .failed;
   }
 
@@ -101,8 +101,8 @@ class Node {
 
   /** The local link and the peer's link, such as "eth0 to wlan0". */
   async path(): Promise<string> {
-    const endpoint = (await device.get(this.machine.device)).peers[0]?.endpoint ?? "";
-    const far = endpoint.includes(`${this.other.machine.linkLocal}%`) ? "eth0" : "wlan0";
+    const endpoint = (await device.get(this.host.device)).peers[0]?.endpoint ?? "";
+    const far = endpoint.includes(`${this.other.host.linkLocal}%`) ? "eth0" : "wlan0";
     return `${/%(\w+)/.exec(endpoint)?.[1]} to ${far}`;
   }
 }
@@ -110,7 +110,7 @@ class Node {
 const skipReason = await reasonToSkip();
 if (skipReason !== undefined) it(`paths over real interfaces are not tested here: ${skipReason}`);
 else {
-  describe("mesh traffic between two nodes with a cable and WiFi", function () {
+  describe("mesh traffic between two nodes with Ethernet and WiFi", function () {
     this.timeout(180_000);
     let lan: Lan | undefined;
     let a: Node;
@@ -121,17 +121,17 @@ else {
     before(async function () {
       this.timeout(300_000);
       lan = await Lan.open(2, await buildWireGuardGo());
-      [a, b] = lan.machines.map((machine, at) => new Node(machine, at + 1)) as [Node, Node];
+      [a, b] = lan.machines.map((host, at) => new Node(host, at + 1)) as [Node, Node];
       [a.other, b.other] = [b, a];
       await Promise.all([a.start(), b.start()]);
       await a.plug(false);
       await b.plug(false);
       // Steady traffic in both directions keeps WireGuard roaming.
       pings = Promise.all(
-        [a, b].map(({ machine, other }) =>
+        [a, b].map(({ host, other }) =>
           execa(
             "ip",
-            ["netns", "exec", machine.namespace, "ping", "-q", "-i", "0.05", "-w", "900", other.address],
+            ["netns", "exec", host.namespace, "ping", "-q", "-i", "0.05", "-w", "900", other.address],
             {
               reject: false,
               cancelSignal: traffic.signal,
@@ -163,9 +163,9 @@ else {
       for (let more = 0; more < 4; more += 1) expect(await round()).to.deep.equal(wanted);
     }
 
-    it("uses WiFi without a cable", () => settlesOn("wlan0", "wlan0"));
+    it("uses WiFi without Ethernet", () => settlesOn("wlan0", "wlan0"));
 
-    it("moves to one node's cable, and then to the other's", async () => {
+    it("moves to one node's wired link, and then to the other's", async () => {
       await a.plug(true);
       await settlesOn("eth0", "wlan0");
       await b.plug(true);

@@ -5,13 +5,13 @@ import { announceLinks, pathsTo } from "../../src/mesh/path-choice.ts";
 import { PathSelector } from "../../src/mesh/path-selector.ts";
 
 const wifi = { name: "wlan0", isWireless: true, cidrs: ["fe80::a2/64"] };
-const cable = { name: "eth0", isWireless: false, cidrs: ["fe80::a1/64"] };
+const wired = { name: "eth0", isWireless: false, cidrs: ["fe80::a1/64"] };
 const { publicKey } = agreementKeyFromPrivate(new Uint8Array(32).fill(9));
 
 describe("the paths to a peer", () => {
   it("are ordered by the WiFi hops of both ends", () => {
     const links = { wired: ["fe80::b1"], wireless: ["fe80::b2"] };
-    expect(pathsTo([wifi, cable], { links, port: 1 }, [])).to.deep.equal([
+    expect(pathsTo([wifi, wired], { links, port: 1 }, [])).to.deep.equal([
       { endpoint: "[fe80::b1%eth0]:1", cost: 0 },
       { endpoint: "[fe80::b1%wlan0]:1", cost: 1 },
       { endpoint: "[fe80::b2%eth0]:1", cost: 1 },
@@ -20,7 +20,7 @@ describe("the paths to a peer", () => {
   });
 
   it("use IPv4 only within a local subnet, and nothing that is not an address", () => {
-    const own = [{ ...cable, cidrs: ["192.0.2.1/24", "fe80::a1/64"] }];
+    const own = [{ ...wired, cidrs: ["192.0.2.1/24", "fe80::a1/64"] }];
     const links = { wired: ["198.51.100.2", "-f", "fe80::1 -f", "192.0.2.2"], wireless: ["192.0.2.3"] };
     expect(pathsTo(own, { links, port: 1 }, [])).to.deep.equal([
       { endpoint: "192.0.2.2:1", cost: 0 },
@@ -29,15 +29,15 @@ describe("the paths to a peer", () => {
   });
 
   it("are announced only by a node with WiFi", () => {
-    expect(announceLinks([cable])).to.equal(undefined);
-    expect(announceLinks([cable, wifi])).to.deep.equal({ wired: ["fe80::a1"], wireless: ["fe80::a2"] });
+    expect(announceLinks([wired])).to.equal(undefined);
+    expect(announceLinks([wired, wifi])).to.deep.equal({ wired: ["fe80::a1"], wireless: ["fe80::a2"] });
   });
 });
 
-/** A node with a cable and WiFi, and one peer that announces nothing. */
+/** A node with Ethernet and WiFi, and one peer that announces nothing. */
 class Fixture {
   now = 0;
-  links = [wifi, cable];
+  links = [wifi, wired];
   working = ["wlan0", "eth0"];
   endpoint = "[fe80::b%wlan0]:1";
   counters = { rxBytes: 0, txBytes: 0 };
@@ -89,7 +89,7 @@ class Fixture {
 }
 
 describe("the choice of a path", () => {
-  it("moves to a cable that responds three times, and then stops probing", async () => {
+  it("moves to a wired link that responds three times, and then stops probing", async () => {
     const fixture = new Fixture();
     expect(await fixture.run(2)).to.equal("wlan0");
     expect(await fixture.run(1)).to.equal("eth0");
@@ -98,13 +98,13 @@ describe("the choice of a path", () => {
     expect([fixture.moves, fixture.pings]).to.deep.equal([1, pings]);
   });
 
-  it("does not use a loose cable", async () => {
+  it("does not use a flapping link", async () => {
     const fixture = new Fixture();
-    await fixture.run(100, (pass) => (fixture.links = pass % 3 === 0 ? [wifi] : [wifi, cable]));
+    await fixture.run(100, (pass) => (fixture.links = pass % 3 === 0 ? [wifi] : [wifi, wired]));
     expect(fixture.moves).to.equal(0);
   });
 
-  it("leaves a cable whose switch fails, probes it seldom, and returns", async () => {
+  it("leaves a wired link whose switch fails, probes it seldom, and returns", async () => {
     const fixture = new Fixture();
     await fixture.run(3);
     fixture.working = ["wlan0"];
@@ -123,7 +123,7 @@ describe("the choice of a path", () => {
 
   it("does nothing without WiFi", async () => {
     const fixture = new Fixture();
-    fixture.links = [cable];
+    fixture.links = [wired];
     fixture.working = [];
     await fixture.run(10);
     expect([fixture.moves, fixture.pings]).to.deep.equal([0, 0]);

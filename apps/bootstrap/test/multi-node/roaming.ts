@@ -1,7 +1,7 @@
 /**
  * Measures how soon peers reach a running member through the mesh after its underlay address changes. With `lease` it gets
- * another IPv4 address, as from a DHCP server that lost its leases. With `card` it gets another link-local address, as on another
- * NIC. Only bootstrap notifies the peers.
+ * another IPv4 address, as from a DHCP server that lost its leases. With `interface` it gets another link-local address, as on
+ * another NIC. Only bootstrap notifies the peers.
  *
  * As root: `npx nx run @cluster-os/bootstrap:roaming -- lease 3`, where 3 is the number of nodes.
  */
@@ -30,7 +30,7 @@ const MOVES: Readonly<
       await assignAddress("10.0.0.77/24", name);
     },
   },
-  card: {
+  interface: {
     move: async (name) => {
       await inside(name, "ip", "address", "flush", "dev", "eth0");
       await inside(name, "ip", "address", "add", "fe80::77/64", "dev", "eth0", "nodad");

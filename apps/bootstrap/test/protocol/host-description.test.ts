@@ -11,14 +11,14 @@ const host = (file = "") => ({
   distribution: { name: "kubeadm" },
 });
 const wifi = { name: "wlan0", isWireless: true, cidrs: ["192.0.2.2/24", "fe80::2/64"] };
-const cable = { name: "eth0", isWireless: false, cidrs: ["fe80::1/64"] };
+const wired = { name: "eth0", isWireless: false, cidrs: ["fe80::1/64"] };
 
 describe("a node's description of its hardware", () => {
-  it("has the opt-out, and WiFi only without a cable", () => {
+  it("has the opt-out, and WiFi only without Ethernet", () => {
     const limits = (file: string, ...links: (typeof wifi)[]) =>
       describeHost(host(file), { flushes: undefined, links }).serverLimits;
     expect(limits("controlPlane: never", wifi)).to.deep.equal(["opted-out", "wifi"]);
-    expect(limits("", wifi, cable)).to.deep.equal([]);
+    expect(limits("", wifi, wired)).to.deep.equal([]);
     expect(limits("")).to.deep.equal([]);
   });
 
@@ -32,7 +32,7 @@ describe("a node's description of its hardware", () => {
     });
     const after = async (passes: number) => {
       for (let pass = 0; pass < passes; pass += 1) now += await watch.round();
-      return describeHost(host(), { flushes: watch.history, links: [cable] }).serverLimits;
+      return describeHost(host(), { flushes: watch.history, links: [wired] }).serverLimits;
     };
     expect(await after(3)).to.deep.equal(["slow-disk"]);
     expect(await after(10)).to.deep.equal(["very-slow-disk"]);

@@ -37,7 +37,7 @@ describe("the rollout of a release", () => {
   });
 
   it("changes no node if the last one rejects the bundle", async () => {
-    cluster.node("s1").refusal = "too little disk space";
+    cluster.node("s1").rejection = "too little disk space";
     await expectOutcome("stopped", "s1: too little disk space", []);
   });
 
@@ -81,7 +81,7 @@ describe("the rollout of a release", () => {
     await expectOutcome("done", "w4 is upgraded when it returns", ALL.slice(2));
     cluster.node("w4").isAlive = true;
     cluster.node("w6").version = "0.4.0";
-    cluster.node("w7").refusal = "disk full";
+    cluster.node("w7").rejection = "disk full";
     cluster.node("w8");
     await expectOutcome("done", "w7: disk full", [...ALL.slice(2), ...upgradesOf("w4", "w8")]);
   });

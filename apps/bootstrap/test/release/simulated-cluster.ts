@@ -27,7 +27,7 @@ class SimulatedNode implements ReleaseNode {
   isAlive = true;
   hasJobs = false;
   needsReboot = false;
-  refusal: string | undefined;
+  rejection: string | undefined;
   /** What is wrong with the new release on this node. */
   defect: "silent" | "crashing" | "no SLURM" | undefined;
   attempt: InstallAttempt | undefined;
@@ -68,7 +68,7 @@ class SimulatedNode implements ReleaseNode {
       version: async () => this.version,
       attempt: async () => this.attempt,
       check: async () => {
-        if (this.refusal !== undefined) throw new Error(this.refusal);
+        if (this.rejection !== undefined) throw new Error(this.rejection);
         return {
           version: RELEASE.version,
           isCurrent: this.version === RELEASE.version,

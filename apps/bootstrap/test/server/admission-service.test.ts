@@ -81,11 +81,11 @@ describe("the admission service", () => {
       rng: seededRng(81),
       logger: silentLogger,
     });
-    return { desk: service, admitted, keys, heads };
+    return { service, admitted, keys, heads };
   }
 
   it("admits a node once an administrator has approved it, and logs the admission", async () => {
-    const { desk: service, admitted, heads } = open();
+    const { service, admitted, heads } = open();
     service.pendingNodes.enqueue(newcomer);
     await service.pendingNodes.publish(NOW);
     const [waiting] = await service.pendingNodes.list();
@@ -106,7 +106,7 @@ describe("the admission service", () => {
   });
 
   const replaced: AuditEvent = { kind: "roles", epoch: 2, servers: [self] };
-  const histories: readonly (readonly [string, readonly AuditEvent[], boolean])[] = [
+  const cases: readonly (readonly [string, readonly AuditEvent[], boolean])[] = [
     ["was never a server", [replaced], false],
     [
       "was a server and was replaced",
@@ -115,9 +115,9 @@ describe("the admission service", () => {
     ],
     ["received the cluster signing key", [{ kind: "authority", nodeId: newcomer, epoch: 1 }, replaced], true],
   ];
-  for (const [history, events, isExposed] of histories) {
-    it(`a revoked worker that ${history} exposes ${isExposed ? "the" : "no"} root keys`, async () => {
-      const { desk: service } = open();
+  for (const [description, events, isExposed] of cases) {
+    it(`a revoked worker that ${description} exposes ${isExposed ? "the" : "no"} root keys`, async () => {
+      const { service } = open();
       await service.appendAudit(events.map((event) => ({ event, at: NOW, by: "a test" })));
       await service.revocations.revoke(newcomer, "a test", NOW);
       await service.round(NOW);
@@ -126,7 +126,7 @@ describe("the admission service", () => {
   }
 
   it("accepts an approval in advance, by public key only", async () => {
-    const { desk: service, admitted } = open();
+    const { service, admitted } = open();
     const failure = await service.pendingNodes.approve("n-aaaaaaaaaa", NOW).catch((error: unknown) => error);
     expect(failure).to.be.instanceOf(Error).with.property("message").that.includes("no node named");
     await service.pendingNodes.approve(newcomer, NOW);
@@ -135,32 +135,32 @@ describe("the admission service", () => {
   });
 
   it("does not approve a revoked node", async () => {
-    const { desk: service, admitted } = open([newcomer]);
+    const { service, admitted } = open([newcomer]);
     const failure = await service.pendingNodes.approve(newcomer, NOW).catch((error: unknown) => error);
     expect(failure).to.have.property("status", 409);
     expect(failure).to.have.property("message").that.includes("needs a new identity");
-    await open().desk.pendingNodes.approve(newcomer, NOW);
+    await open().service.pendingNodes.approve(newcomer, NOW);
     await service.round(NOW);
     expect(admitted.size).to.equal(0);
     expect(await service.pendingNodes.list()).to.deep.equal([]);
   });
 
   it("keeps admitting nodes while the audit log has a gap, and appends nothing to the log", async () => {
-    const { desk: service, admitted } = open();
+    const { service, admitted } = open();
     await service.joinKey.rotate(NOW);
     await service.round(NOW);
     await kube.delete(RESOURCES.configMap, { name: auditName(1), namespace: NAMESPACE });
     const next = open();
-    await next.desk.pendingNodes.approve(newcomer, NOW);
-    expect(await next.desk.round(NOW)).to.equal(true);
+    await next.service.pendingNodes.approve(newcomer, NOW);
+    expect(await next.service.round(NOW)).to.equal(true);
     expect([...next.admitted.keys()]).to.deep.equal([newcomer]);
     expect(admitted.size).to.equal(0);
-    const { entries } = await next.desk.audit();
+    const { entries } = await next.service.audit();
     expect(verifyAudit(genesis, entries)).to.include({ isWhole: false, brokenAt: 1 });
   });
 
   it("expires old join requests, and limits how many are stored in the API", async () => {
-    const { desk: service } = open();
+    const { service } = open();
     for (let number = 0; number < 200; number += 1) {
       service.pendingNodes.enqueue(generateIdentity(seededRng(900 + number)).nodeId);
       if (number % 50 === 49) await service.pendingNodes.publish(NOW);
@@ -171,7 +171,7 @@ describe("the admission service", () => {
   }).timeout(20_000);
 
   it("rotates the join key: each key retires all earlier ones, and the leader applies the stored decision", async () => {
-    const { desk: service, keys } = open();
+    const { service, keys } = open();
     const first = await service.joinKey.rotate(NOW);
     const second = await service.joinKey.rotate(NOW + 1);
     expect([first.sequence, second.sequence]).to.deep.equal([1, 2]);
@@ -179,13 +179,13 @@ describe("the admission service", () => {
     expect(second.retired).to.have.members([configuredKeyId, joinKeyId(first.key)]);
     expect(keys.at(-1)).to.deep.equal(second);
     const next = open();
-    await next.desk.round(NOW);
+    await next.service.round(NOW);
     expect(next.keys).to.deep.equal([second]);
     expect(readJoinKeyObject(joinKeyObject(second))).to.deep.equal(second);
   });
 
   it("replaces a join key that only the members know, after a recovery from an older snapshot", async () => {
-    const { desk: service } = open();
+    const { service } = open();
     const first = await service.joinKey.rotate(NOW);
     await kube.delete(RESOURCES.secret, joinKeyObject(first).metadata);
     const second = await service.joinKey.rotate(NOW + 1);
@@ -196,11 +196,11 @@ describe("the admission service", () => {
   it("writes each event to the audit log once, whichever server leads", async () => {
     const one = open();
     const other = open();
-    await one.desk.joinKey.rotate(NOW);
-    await one.desk.round(NOW);
-    await other.desk.round(NOW);
-    await one.desk.round(NOW);
-    const { entries } = await other.desk.audit();
+    await one.service.joinKey.rotate(NOW);
+    await one.service.round(NOW);
+    await other.service.round(NOW);
+    await one.service.round(NOW);
+    const { entries } = await other.service.audit();
     expect(verifyAudit(genesis, entries).isWhole).to.equal(true);
     expect(entries).to.have.length(2);
     expect(await kube.find(RESOURCES.configMap, { name: auditName(2), namespace: NAMESPACE })).to.not.equal(
@@ -211,7 +211,7 @@ describe("the admission service", () => {
   it("logs other events once each, and a gossip encryption key only when it is active", async () => {
     const staged = { newest: 300, held: 300, sealing: 1, madeAt: NOW, stage: "staged" } as const;
     const first = open([], staged);
-    await first.desk.round(NOW);
+    await first.service.round(NOW);
     const step: AuditNote = {
       event: { kind: "step-down", nodeId: newcomer, epoch: 2, wish: "set-aside" },
       at: NOW,
@@ -219,14 +219,14 @@ describe("the admission service", () => {
     };
     // Concurrent calls, as when several nodes send requests.
     await Promise.all([
-      first.desk.appendAudit([step]),
-      first.desk.appendAudit([step]),
-      open().desk.appendAudit([step]),
+      first.service.appendAudit([step]),
+      first.service.appendAudit([step]),
+      open().service.appendAudit([step]),
     ]);
     const next = open([], { ...staged, stage: "active" });
-    await next.desk.round(NOW);
-    await next.desk.appendAudit([step]);
-    const { entries } = await next.desk.audit();
+    await next.service.round(NOW);
+    await next.service.appendAudit([step]);
+    const { entries } = await next.service.audit();
     const result = verifyAudit(genesis, entries, next.heads.at(-1));
     expect(result.isWhole).to.equal(true);
     expect(result.entries.map(({ event }) => event.kind)).to.deep.equal(["genesis", "step-down", "ring-key"]);

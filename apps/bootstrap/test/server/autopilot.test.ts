@@ -79,8 +79,8 @@ class Fixture {
         if (isListed) this.removed.push(name);
         return Promise.resolve(isListed);
       },
-      onChange: (act) => {
-        this.reported.push(act);
+      onChange: (change) => {
+        this.reported.push(change);
         return Promise.resolve();
       },
       record: (event) => {

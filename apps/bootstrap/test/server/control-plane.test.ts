@@ -108,7 +108,7 @@ describe("the control plane of a server", function () {
     const [deleted, departed] = cluster.nodeIds.slice(3) as [NodeId, NodeId];
     await change(watches.nodes, () => fake.world.delete("nodes", nodeName(deleted)));
     await run(2);
-    expect(cluster.askedToRegister).to.deep.equal([deleted]);
+    expect(cluster.registrationRequests).to.deep.equal([deleted]);
 
     cluster.setStatus(departed, "left");
     await run(1);

@@ -21,7 +21,7 @@ class SimulatedCluster implements AsyncDisposable {
   use: string | undefined;
   nodes = 2;
   needsApproval = false;
-  heard: OtherCluster[] = [];
+  discovered: OtherCluster[] = [];
   published: ClusterReportPayload | undefined;
   dissolvedInto: string | undefined;
   wasUnused: boolean | undefined;
@@ -49,7 +49,7 @@ class SimulatedCluster implements AsyncDisposable {
       clusterId: this.id,
       object: new MergeStateObject(this.kube),
       others: {
-        discovered: () => this.heard,
+        discovered: () => this.discovered,
         announce: (standing) => Promise.resolve(void (this.published = { clusterId: this.id, ...standing })),
         dissolve: async (into, wasUnused) => {
           this.dissolvedInto = into;
@@ -74,7 +74,7 @@ class SimulatedCluster implements AsyncDisposable {
   }
 
   discover({ id, published }: SimulatedCluster): void {
-    this.heard = [{ clusterId: id, ...(published && { standing: published }) }];
+    this.discovered = [{ clusterId: id, ...(published && { standing: published }) }];
   }
 
   loseQuorum(): void {
@@ -172,7 +172,7 @@ describe("the leaders of two clusters that discover each other", () => {
       const response = request?.kind === "yields" && {
         decision: { kind: "stays", id: "9".repeat(16), other: cluster.id, answers: request.id } as const,
       };
-      cluster.heard = [{ clusterId, standing: { clusterId, isInUse: false, nodes: 1, ...response } }];
+      cluster.discovered = [{ clusterId, standing: { clusterId, isInUse: false, nodes: 1, ...response } }];
       await cluster.merger.round();
     }
   }
@@ -188,10 +188,10 @@ describe("the leaders of two clusters that discover each other", () => {
       await run(4);
       await left.abandon();
       await advance();
-      left.heard = [{ clusterId: right.id }];
+      left.discovered = [{ clusterId: right.id }];
       await left.merger.round();
       expect(await left.isAbandoned()).to.equal(false);
-      left.heard = [];
+      left.discovered = [];
       await left.merger.round();
       await meetAnother(left);
       expect(left.dissolvedInto).to.equal(undefined);
@@ -239,13 +239,13 @@ describe("the leaders of two clusters that discover each other", () => {
     expect(await right.isFrozen()).to.equal(false);
     right.use = undefined;
     await run(20, hasYielded);
-    right.heard = [];
+    right.discovered = [];
     await right.merger.round();
     expect(await right.isFrozen()).to.equal(false);
   });
 
   it("take no action on a cluster that publishes no state, such as one without quorum", async () => {
-    left.heard = [{ clusterId: right.id }];
+    left.discovered = [{ clusterId: right.id }];
     for (let pass = 0; pass < 10; pass += 1, now += 2_000) await left.merger.round();
     expect(left.results).to.deep.equal(["silent"]);
     expect(await left.isFrozen()).to.equal(false);
@@ -280,7 +280,7 @@ describe("the leaders of two clusters that discover each other", () => {
     left.use = "Deployment default/web";
     await run(20, () => right.dissolvedInto !== undefined);
     right.dissolvedInto = undefined;
-    right.heard = [];
+    right.discovered = [];
     await right.lead().round();
     expect(right.dissolvedInto).to.equal(left.id);
   });

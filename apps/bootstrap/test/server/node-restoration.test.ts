@@ -42,7 +42,7 @@ describe("a missing Kubernetes Node", () => {
       readyMembers: () => ready,
       readyServers: () => servers,
       serverLabels: LABELS_OF_SERVERS,
-      askToRegister: () => Promise.resolve(void (requests += 1)),
+      requestRegistration: () => Promise.resolve(void (requests += 1)),
       timeouts: Timeouts.DEFAULT,
       logger: silentLogger,
     });

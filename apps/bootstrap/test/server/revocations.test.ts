@@ -65,7 +65,7 @@ describe("revocations in the API", () => {
           known.map((nodeId) => ({ clusterId: "c0ffee", nodeId, revokedAt: 7, retiredJoinKeys: [KEY] })),
         joinKeyIds: [KEY],
       },
-      events: { emit: (_, act) => Promise.resolve(void reported.push(act.kind)) },
+      events: { emit: (_, change) => Promise.resolve(void reported.push(change.kind)) },
       etcdMembers: () =>
         Promise.resolve(
           SERVERS.map((nodeId) => ({

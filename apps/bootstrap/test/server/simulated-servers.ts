@@ -36,7 +36,7 @@ const INSTALLATION = { version: "0.2.0", digest: "test" };
 /** Real control planes on simulated gossip, etcd and time. The first three nodes are servers. */
 export class SimulatedServers implements AsyncDisposable {
   readonly nodeIds: NodeId[];
-  readonly askedToRegister: NodeId[] = [];
+  readonly registrationRequests: NodeId[] = [];
   readonly warnings: string[] = [];
   /** The names of the nodes that were removed from Kubernetes. */
   readonly removed: string[] = [];
@@ -148,7 +148,7 @@ export class SimulatedServers implements AsyncDisposable {
       kubeconfigPath,
       manifestsPath,
       isReady: () => host.isReady,
-      askToRegister: (nodeId) => Promise.resolve(void this.askedToRegister.push(nodeId)),
+      requestRegistration: (nodeId) => Promise.resolve(void this.registrationRequests.push(nodeId)),
       trust: {
         genesis: () => this.#genesis,
         authoritySeed: () => this.#authority.seed,

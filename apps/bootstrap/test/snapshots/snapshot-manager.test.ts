@@ -69,7 +69,7 @@ describe("snapshots across nodes", () => {
       })),
   };
   const peersOf = (from: NodeId): ConstructorParameters<typeof SnapshotManager>[0]["peers"] => ({
-    ask: ({ to, topic, body, signal }) => {
+    request: ({ to, topic, body, signal }) => {
       requests.push(`${nameOf(to)} ${topic}`);
       if (to === unresponsive)
         return new Promise((_resolve, reject) => {

@@ -47,7 +47,7 @@ describe("fetching a snapshot from other nodes", () => {
   afterEach(() => rm(directory, { recursive: true }));
 
   const peersOf = (from: NodeId = SERVER) => ({
-    ask: async ({ to, topic, body }: { to: NodeId; topic: string; body: Uint8Array }) => {
+    request: async ({ to, topic, body }: { to: NodeId; topic: string; body: Uint8Array }) => {
       requests.push(`${to.at(-1)} ${topic}`);
       const handler = nodes.get(to)?.[topic];
       if (!handler) throw new PeerApiError(404, `no handler for ${topic}`);

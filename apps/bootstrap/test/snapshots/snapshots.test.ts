@@ -134,9 +134,9 @@ describe("snapshots on disk", () => {
       });
       await writeFile(at("own"), content);
     });
-    const send = (ask: typeof receive, from: NodeId = SERVER, name = NAME) =>
+    const send = (handler: typeof receive, from: NodeId = SERVER, name = NAME) =>
       sendSnapshot({
-        peers: { ask: ({ body }) => Promise.resolve().then(() => ask(from, body, signal)) },
+        peers: { request: ({ body }) => Promise.resolve().then(() => handler(from, body, signal)) },
         to: SERVER,
         address: "",
         name,

@@ -21,7 +21,7 @@ describe("the package of an upgrade", () => {
   let chunksLeft: number;
   const storeOf = (name: string): PackageStore => {
     const peers = {
-      ask: async ({ to, topic, body }: { to: NodeId; topic: string; body: Uint8Array }) => {
+      request: async ({ to, topic, body }: { to: NodeId; topic: string; body: Uint8Array }) => {
         if (chunksLeft-- <= 0) throw new Error("connection lost");
         chunks += 1;
         const handler = stores.get(to.slice("ed25519:".length))?.handlers[topic];
@@ -62,7 +62,7 @@ describe("the package of an upgrade", () => {
   it("is fetched once, in chunks, from a node that has it", async () => {
     const [first, second] = [storeOf("a"), storeOf("b")];
     await first.add(packageFile());
-    const path = await second.get(sha256, [holder("nobody"), holder("a")]);
+    const path = await second.get(sha256, [holder("unknown"), holder("a")]);
     expect((await readFile(path)).equals(content)).to.equal(true);
     expect(chunks).to.equal(4);
     await second.get(sha256, []);

@@ -83,7 +83,7 @@ function parseManifest(text: string): Manifest {
   }
 }
 
-/** Checks a package against the manifest, and copies it into `directory` if that is given. */
+/** Checks a package against the manifest, and copies it into `directory` if that is set. */
 export async function readPackage(
   bundle: string,
   { name, size, sha256 }: BundledPackage,

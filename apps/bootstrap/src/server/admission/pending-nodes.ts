@@ -101,7 +101,7 @@ export class PendingNodes {
     const { kube, isMember, isRevoked } = this.#options;
     if (isMember(nodeId)) throw new PeerApiError(409, `${node} is already a member`);
     if (isRevoked(nodeId))
-      throw new PeerApiError(409, `${node} is permanently revoked; the machine needs a new identity to join`);
+      throw new PeerApiError(409, `${node} is permanently revoked; the host needs a new identity to join`);
     const name = nodeName(nodeId);
     if (!pending) await this.#create(nodeId, wallTime);
     await kube.patch(CLUSTER_NODES, { name }, { spec: { admission: "Approved" } });

@@ -44,7 +44,7 @@ export interface AutopilotOptions {
   }) => Promise<void>;
   /** Removes a dead member. Returns false if it has recovered since it was observed. */
   readonly removeDeadMember: Distribution["bury"];
-  readonly onChange: (act: AutopilotChange) => Promise<void>;
+  readonly onChange: (change: AutopilotChange) => Promise<void>;
   /** Appends an event with this wall time to the audit log. Idempotent, and never throws. */
   readonly record: (event: AuditEvent, at: number) => Promise<void>;
   readonly timeouts: Timeouts;
@@ -256,9 +256,9 @@ export class Autopilot {
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, publish, onChange, logger } = this.#options;
-    const act = describeAction(action);
+    const change = describeAction(action);
     if (action.kind === "bury") {
-      logger.warn("autopilot is changing the control plane", { act, reason });
+      logger.warn("autopilot is changing the control plane", { act: change, reason });
       if (await this.#removeDeadMember(store, roles, action.nodeId, signal))
         await onChange({ action, reason, epoch: roles.epoch });
       return;
@@ -267,13 +267,13 @@ export class Autopilot {
       epoch: roles.epoch + 1,
       servers: serversAfter(roles.servers, action),
       decidedAt: Math.round(clock.wallTime()),
-      cause: `${act}: ${reason}`,
+      cause: `${change}: ${reason}`,
     };
-    logger.warn("autopilot is changing the control plane", { act, reason, epoch: next.epoch });
+    logger.warn("autopilot is changing the control plane", { act: change, reason, epoch: next.epoch });
     if (!(await store.decide(next))) {
       // This server was the leader when it planned, but has since been frozen or partitioned.
       logger.warn("autopilot's change was rejected because another server decided first", {
-        act,
+        act: change,
         epoch: next.epoch,
       });
       return;

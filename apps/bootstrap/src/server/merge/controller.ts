@@ -175,6 +175,8 @@ function statusOf(seen: {
     const host = standing && mergeBlocker(own, standing);
     if (host !== undefined) return { kind: "barred", other: clusterId, host };
   }
-  const silent = discovered.find(({ standing }) => standing === undefined);
-  return silent ? { kind: "silent", other: silent.clusterId } : { kind: "meets", other: first.clusterId };
+  const unresponsive = discovered.find(({ standing }) => standing === undefined);
+  return unresponsive
+    ? { kind: "silent", other: unresponsive.clusterId }
+    : { kind: "meets", other: first.clusterId };
 }
