@@ -26,7 +26,7 @@ export function describeAuditEvent(event: AuditEvent): string {
     case "upgrade":
       return `${nodeName(event.nodeId)} runs Kubernetes ${event.version}`;
     case "merger":
-      return `cluster ${event.clusterId} has dissolved into ${event.into}: its machines join this one`;
+      return `cluster ${event.clusterId} has dissolved into ${event.into}: its nodes join this one`;
     case "join-key":
       return `join key ${event.id} replaces the previous ones`;
     case "ring-key":

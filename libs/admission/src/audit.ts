@@ -181,9 +181,9 @@ function verifyHead(
 ): AuditVerification {
   const newest = head && open(head, authority);
   if (head && newest !== undefined && typeof newest !== "string") {
-    const held = entries[newest.sequence - 1];
-    if (!held) return broken(`the log ends here, but the members know of entry ${newest.sequence}`);
-    if (!equalBytes(held, head)) {
+    const stored = entries[newest.sequence - 1];
+    if (!stored) return broken(`the log ends here, but the members know of entry ${newest.sequence}`);
+    if (!equalBytes(stored, head)) {
       const reason = "the members have a different entry with this number";
       return {
         isWhole: false,

@@ -12,10 +12,10 @@ import { AdmissionError } from "./errors.ts";
 import { Bytes32 } from "./fields.ts";
 import { RingKey } from "./ring-key-record.ts";
 
-/** The secrets that the genesis record contains for one founder. */
+/** The secrets that the genesis record contains for one initial member. */
 export const FounderSecrets = z.object({
   ringKey: RingKey,
-  /** The authority key's seed. Only founders that are servers receive it. */
+  /** The authority key's seed. Only initial members that are servers receive it. */
   authoritySeed: Bytes32.optional(),
 });
 export type FounderSecrets = z.infer<typeof FounderSecrets>;
@@ -23,16 +23,16 @@ export type FounderSecrets = z.infer<typeof FounderSecrets>;
 const PURPOSE = "genesis";
 
 export function sealFounderSecrets(
-  founder: { sealingKey: Uint8Array },
+  initialMember: { sealingKey: Uint8Array },
   secrets: FounderSecrets,
   rng: Rng,
 ): Uint8Array {
-  return sealTo(founder.sealingKey, encodeCbor(secrets), PURPOSE, rng);
+  return sealTo(initialMember.sealingKey, encodeCbor(secrets), PURPOSE, rng);
 }
 
 /**
  * Decrypts the secrets for `nodeId` in a genesis record. Throws a SealError if the sealing key differs from
- * the founder's original one, and an AdmissionError if the node is not a founder.
+ * the initial member's original one, and an AdmissionError if the node is not an initial member.
  */
 export function openFounderSecrets(
   genesis: { readonly payload: { readonly secrets: Readonly<Record<string, Uint8Array>> } },

@@ -30,11 +30,11 @@ export const GenesisPayload = z.object({
   /** Informational only. */
   createdAt: UnixMs,
   founders: z.array(Founder).min(1),
-  /** The founders that run the control plane, in order. The first initializes Kubernetes in bootstrap epoch 0. */
+  /** The initial members that run the control plane, in order. The first initializes Kubernetes in bootstrap epoch 0. */
   servers: z.array(NodeId).min(1),
   authorityKey: Bytes32,
   addressPlan: AddressPlan,
-  /** One sealed box per founder, with the gossip key and, for servers, the authority key's seed. */
+  /** One sealed box per initial member, with the gossip key and, for servers, the authority key's seed. */
   secrets: z.record(NodeId, Bytes),
 });
 export type GenesisPayload = z.infer<typeof GenesisPayload>;
@@ -60,12 +60,15 @@ export interface GenesisRequest {
   readonly rng: Rng;
 }
 
-/** Creates and signs a genesis record, and encrypts each founder's secrets to its sealing key. */
+/** Creates and signs a genesis record, and encrypts each initial member's secrets to its sealing key. */
 export function createGenesis(request: GenesisRequest): Genesis {
   const servers = new Set(request.servers);
-  const secrets = request.founders.map((founder): [NodeId, Uint8Array] => {
-    const seed = servers.has(founder.nodeId) ? { authoritySeed: request.authority.seed } : {};
-    return [founder.nodeId, sealFounderSecrets(founder, { ringKey: request.ringKey, ...seed }, request.rng)];
+  const secrets = request.founders.map((initialMember): [NodeId, Uint8Array] => {
+    const seed = servers.has(initialMember.nodeId) ? { authoritySeed: request.authority.seed } : {};
+    return [
+      initialMember.nodeId,
+      sealFounderSecrets(initialMember, { ringKey: request.ringKey, ...seed }, request.rng),
+    ];
   });
   const payload: GenesisPayload = {
     createdAt: request.createdAt,

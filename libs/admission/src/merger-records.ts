@@ -101,8 +101,8 @@ function openSelfCertified<Payload extends { readonly clusterId: string; readonl
 ): Omit<Payload, "genesis"> {
   const { payload, signer } = openRecord(type, bytes);
   const { genesis: genesisBytes, ...content } = payload;
-  const { clusterId, payload: founding } = openGenesis(genesisBytes);
-  if (clusterId !== content.clusterId || Buffer.compare(signer, founding.authorityKey) !== 0)
+  const { clusterId, payload: genesis } = openGenesis(genesisBytes);
+  if (clusterId !== content.clusterId || Buffer.compare(signer, genesis.authorityKey) !== 0)
     throw new AdmissionError(`record ${type.name} was not issued by cluster ${content.clusterId}`);
   return content;
 }

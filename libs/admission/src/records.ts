@@ -39,7 +39,7 @@ export const EstablishedPayload = z.object({
   clusterId: ClusterId,
   epoch: z.int().min(0),
   initialiser: NodeId,
-  /** The founders that are servers, in the genesis record's order. */
+  /** The initial members that are servers, in the genesis record's order. */
   servers: z.array(NodeId).min(1),
 });
 export type EstablishedPayload = z.infer<typeof EstablishedPayload>;

@@ -14,7 +14,7 @@ export const RingKeyTransfer = z.object({
   keys: z.array(RingKey).min(1),
   records: z.array(Bytes),
   revocations: z.array(Bytes),
-  /** The sender's admission record, for a recipient that missed it. Absent for a founder. */
+  /** The sender's admission record, for a recipient that missed it. Absent for an initial member. */
   admission: Bytes.optional(),
 });
 export type RingKeyTransfer = z.infer<typeof RingKeyTransfer>;

@@ -11,18 +11,18 @@ export interface RosterEntry {
 }
 
 /**
- * The members and their indexes, derived from the founders and from signed records. The result depends only
+ * The members and their indexes, derived from the initial members and from signed records. The result depends only
  * on the set of records, not on their order or repetition.
  *
  * Nodes and indexes map one to one. Servers that allocate through etcd never create conflicting records. If
- * records do conflict, founders win, then the earlier record, then the lower node ID. The others are listed
+ * records do conflict, initial members win, then the earlier record, then the lower node ID. The others are listed
  * in {@link conflicts}.
  *
  * A revocation overrides every admission. A revoked node never returns, but its index may be reused. Of two
  * revocations of one node, the greater byte string wins, as in gossip.
  */
 export class Roster {
-  readonly #founders: ReadonlyMap<NodeId, number>;
+  readonly #initialMembers: ReadonlyMap<NodeId, number>;
   readonly #authority: Authority;
   readonly #admissions = new Map<string, OpenRecord<AdmissionPayload>>();
   readonly #revocations = new Map<NodeId, OpenRecord<RevocationPayload>>();
@@ -31,7 +31,7 @@ export class Roster {
   #conflicts: AdmissionPayload[] = [];
 
   constructor(genesis: Genesis) {
-    this.#founders = new Map(genesis.payload.founders.map(({ nodeId, index }) => [nodeId, index]));
+    this.#initialMembers = new Map(genesis.payload.founders.map(({ nodeId, index }) => [nodeId, index]));
     this.#authority = { clusterId: genesis.clusterId, authorityKey: genesis.payload.authorityKey };
     this.#resolve();
   }
@@ -75,7 +75,7 @@ export class Roster {
   }
 
   isFounder(nodeId: NodeId): boolean {
-    return this.#founders.has(nodeId);
+    return this.#initialMembers.has(nodeId);
   }
 
   isRevoked(nodeId: NodeId): boolean {
@@ -127,7 +127,7 @@ export class Roster {
     return this.#conflicts;
   }
 
-  /** Returns the effective admission record of a node. Founders have none. */
+  /** Returns the effective admission record of a node. Initial members have none. */
   admissionOf(nodeId: NodeId): Uint8Array | undefined {
     const index = this.#indexes.get(nodeId);
     return this.#ordered().find(({ payload }) => payload.nodeId === nodeId && payload.index === index)?.bytes;
@@ -145,7 +145,7 @@ export class Roster {
     this.#indexes = new Map();
     this.#nodes = new Map();
     this.#conflicts = [];
-    for (const [nodeId, index] of this.#founders)
+    for (const [nodeId, index] of this.#initialMembers)
       if (!this.#revocations.has(nodeId)) this.#assign(nodeId, index);
     for (const { payload } of this.#ordered()) {
       if (this.#revocations.has(payload.nodeId)) continue;

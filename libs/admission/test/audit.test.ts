@@ -73,7 +73,7 @@ describe("the audit log", () => {
     );
   });
 
-  it("counts a founding server in an empty log, and every node in a log with a gap", () => {
+  it("counts an initial server in an empty log, and every node in a log with a gap", () => {
     const empty = verifyAudit(genesis, []);
     expect(mayHaveBeenServer(alice.identity.nodeId, genesis, empty)).to.equal(true);
     expect(mayHaveBeenServer(carol.identity.nodeId, genesis, empty)).to.equal(false);

@@ -24,7 +24,7 @@ describe("genesis record", () => {
     expect(genesisOf({ createdAt: 1 }).clusterId).to.not.equal(opened.clusterId);
   });
 
-  it("gives the gossip key to every founder and the authority key only to servers", () => {
+  it("gives the gossip key to every initial member and the authority key only to servers", () => {
     const genesis = genesisOf();
     const ringKey = { id: 1, key: new Uint8Array(32).fill(7) };
     expect(openFounderSecrets(genesis, alice.identity.nodeId, alice.sealing)).to.deep.equal({
@@ -44,7 +44,7 @@ describe("genesis record", () => {
   });
 
   const good = genesisOf().payload;
-  const refused: readonly { name: string; payload: GenesisPayload; reason: string }[] = [
+  const rejected: readonly { name: string; payload: GenesisPayload; reason: string }[] = [
     {
       name: "a founder twice",
       payload: { ...good, founders: [alice.founder, { ...alice.founder, index: 2 }] },
@@ -77,7 +77,7 @@ describe("genesis record", () => {
       reason: "authority key",
     },
   ];
-  for (const { name, payload, reason } of refused) {
+  for (const { name, payload, reason } of rejected) {
     it(`rejects ${name}`, () => {
       expect(() => openGenesis(signRecord(GENESIS, payload, authority))).to.throw(AdmissionError, reason);
     });
@@ -93,10 +93,12 @@ describe("genesis record", () => {
     expect(() => openGenesis(altered)).to.throw(RecordError);
   });
 
-  it("works with any sealing key of a founder", () => {
+  it("works with any sealing key of an initial member", () => {
     const sealing = generateAgreementKey(seededRng(5));
-    const founder = { ...carol.founder, sealingKey: sealing.publicKey };
-    const genesis = genesisOf({ founders: [founder], servers: [founder.nodeId], rng });
-    expect(openFounderSecrets(genesis, founder.nodeId, sealing).authoritySeed).to.deep.equal(authority.seed);
+    const initialMember = { ...carol.founder, sealingKey: sealing.publicKey };
+    const genesis = genesisOf({ founders: [initialMember], servers: [initialMember.nodeId], rng });
+    expect(openFounderSecrets(genesis, initialMember.nodeId, sealing).authoritySeed).to.deep.equal(
+      authority.seed,
+    );
   });
 });

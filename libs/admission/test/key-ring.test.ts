@@ -52,7 +52,7 @@ describe("key ring", () => {
     expect(behind.with({ keys: [key(300)] }).sealing).to.deep.equal(key(300));
   });
 
-  const refused: readonly { name: string; keys: RingKey[]; records: Uint8Array[] }[] = [
+  const rejected: readonly { name: string; keys: RingKey[]; records: Uint8Array[] }[] = [
     { name: "a key without a record", keys: [key(300)], records: [] },
     { name: "a key with the ID of the initial key", keys: [key(1, 9)], records: [] },
     {
@@ -61,7 +61,7 @@ describe("key ring", () => {
       records: [record(key(300), "active")],
     },
   ];
-  for (const { name, keys, records } of refused) {
+  for (const { name, keys, records } of rejected) {
     it(`ignores ${name}`, () => {
       const ring = ringOf([GENESIS]).with({ keys, records });
       expect(ring.contents.keys).to.deep.equal([GENESIS]);

@@ -24,7 +24,7 @@ function learn(roster: Roster, bytes: Uint8Array): void {
 }
 
 describe("roster", () => {
-  it("starts with the founders", () => {
+  it("starts with the initial members", () => {
     const roster = new Roster(genesis);
     expect(roster.entries()).to.deep.equal([
       { nodeId: alice.identity.nodeId, index: 1, isFounder: true },
