@@ -46,7 +46,7 @@ export function isFit(limits: ServerLimits): boolean {
 
 /** kubeadm's preflight check rejects a control-plane node with less memory. */
 const KUBEADM_MINIMUM_BYTES = 1_700 * 2 ** 20;
-/** A 4 GB machine stays above this, even with shared graphics memory. */
+/** A 4 GB node stays above this, even with shared graphics memory. */
 const LOW_MEMORY_BYTES = 2.5 * 2 ** 30;
 /** etcd's recommended limit for a synced write. */
 export const SLOW_FLUSH_MS = 10;

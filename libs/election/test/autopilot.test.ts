@@ -137,7 +137,7 @@ const cases: readonly Case[] = [
     servers: [1, 2, 3],
     unresponsive: { 3: 100 },
     action: "none",
-    reason: `${nodeName(id(3))} has failed, and there is no other machine: it remains an etcd member in case it returns`,
+    reason: `${nodeName(id(3))} has failed, and there is no other node: it remains an etcd member in case it returns`,
   },
   {
     name: "a worker with an older Kubernetes is not a candidate",
@@ -308,7 +308,7 @@ const cases: readonly Case[] = [
     retiring: [1],
     servers: [1],
     action: "none",
-    reason: `${nodeName(id(1))} should be demoted, but there is no other machine`,
+    reason: `${nodeName(id(1))} should be demoted, but there is no other node`,
     held: 1,
   },
   {

@@ -118,11 +118,11 @@ describe("election", () => {
       servers: [1, 3, 4],
     },
   ];
-  for (const { name, zones: given, servers } of zones)
+  for (const { name, zones: configured, servers } of zones)
     it(`founders in several zones: ${name}`, () => {
-      const numbers = given.map((_, at) => at + 1);
+      const numbers = configured.map((_, at) => at + 1);
       const members = numbers.map((number) => ({ nodeId: node(number), isAlive: true }));
-      const zone = (nodeId: NodeId) => given[numberOf(nodeId) - 1] || undefined;
+      const zone = (nodeId: NodeId) => configured[numberOf(nodeId) - 1] || undefined;
       expect(electServers({ members, current: [], policy: { zone } }).servers.map(numberOf)).to.deep.equal(
         servers,
       );
@@ -154,9 +154,9 @@ describe("election", () => {
 
   it("does not depend on the order of members and servers", () => {
     fc.assert(
-      fc.property(view, fc.nat(), ({ members, current }, turn) => {
+      fc.property(view, fc.nat(), ({ members, current }, offset) => {
         const rotate = <T>(list: readonly T[]): T[] =>
-          list.map((_, at) => list[(at + turn) % list.length] as T).reverse();
+          list.map((_, at) => list[(at + offset) % list.length] as T).reverse();
         const straight = electServers({ members, current });
         expect(electServers({ members: rotate(members), current: rotate(current) })).to.deep.equal(straight);
       }),

@@ -35,8 +35,8 @@ describe("the limits of a node", () => {
 });
 
 /** Runs autopilot until it changes nothing. Nodes are numbered from 1. */
-function settle(given: readonly Partial<AutopilotNode>[], first: readonly number[], isNew = true) {
-  const nodes = given.map((node, at) => ({
+function settle(overrides: readonly Partial<AutopilotNode>[], first: readonly number[], isNew = true) {
+  const nodes = overrides.map((node, at) => ({
     nodeId: id(at + 1),
     rank: at + 1,
     isAlive: true,

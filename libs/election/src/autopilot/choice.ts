@@ -126,7 +126,7 @@ function describeLack([
   current = 0,
   ready = 0,
 ]: readonly number[]): string {
-  if (workers === 0) return "there is no other machine";
+  if (workers === 0) return "there is no other node";
   if (eligible === 0) return "every worker has controlPlane: never or too little memory";
   if (healthy === 0) return "no worker is healthy";
   if (current === 0) return "no healthy worker runs the servers' Kubernetes version yet";

@@ -88,9 +88,9 @@ function planUnderway(
   for (const nodeId of servers.length > 1 ? joining : []) {
     const failedSince = observed.nodes.find((node) => node.nodeId === nodeId)?.failedSince;
     const isListed = observed.nodes.some((node) => node.nodeId === nodeId);
-    const lostAt = isListed ? (failedSince ?? Infinity) + policy.joinerGraceMs : now;
+    const failsAt = isListed ? (failedSince ?? Infinity) + policy.joinerGraceMs : now;
     const lateAt = rolesSince + policy.joinPatienceMs;
-    if (now >= lostAt)
+    if (now >= failsAt)
       return planAction({ kind: "withdraw", nodeId }, `${name(nodeId)} failed before it was a server`);
     if (now >= lateAt)
       return planAction({ kind: "withdraw", nodeId }, `${name(nodeId)} did not become a server in time`);

@@ -59,12 +59,12 @@ export class AutopilotWatch {
   }
 
   #observeNode({ isFailed, ...node }: AutopilotSnapshot["nodes"][number], now: Instant): AutopilotNode {
-    const wellSince = trackSince(this.#healthySince, node.nodeId, !isFailed && node.isReady, now);
+    const healthySince = trackSince(this.#healthySince, node.nodeId, !isFailed && node.isReady, now);
     const failedSince = trackSince(this.#failedSince, node.nodeId, isFailed, now);
     return {
       ...node,
       setbacks: this.#setbacks.get(node.nodeId) ?? 0,
-      ...(wellSince !== undefined && { wellSince }),
+      ...(healthySince !== undefined && { wellSince: healthySince }),
       ...(failedSince !== undefined && { failedSince }),
     };
   }
