@@ -1,19 +1,19 @@
 import { decodeNodeState } from "@cluster-os/formation";
 import { Membership, MEMBERSHIP_KIND } from "@cluster-os/membership";
 import { invariant, seededRng } from "@cluster-os/std";
-import type { SimulatedMachine } from "./simulated-machine.ts";
+import type { SimulatedNode } from "./simulated-node.ts";
 
 /**
  * Captures every message on the network and tries one node's ring keys on it, even if that node is revoked.
  */
 export class Eavesdropper {
-  readonly #owner: SimulatedMachine;
+  readonly #owner: SimulatedNode;
   readonly #membership: Membership;
   overheard = 0;
   opened = 0;
 
   /** `member` supplies the cluster ID. */
-  constructor(owner: SimulatedMachine, member: SimulatedMachine) {
+  constructor(owner: SimulatedNode, member: SimulatedNode) {
     const { identity, disk } = owner;
     const clusterId = member.protocol?.status.clusterId;
     const description = member.protocol?.members()[0]?.description;
@@ -36,7 +36,7 @@ export class Eavesdropper {
    * Counts a message as decrypted if its key is known, because a key holder can also supply the datagram's
    * audience.
    */
-  overhear(from: SimulatedMachine, bytes: Uint8Array): void {
+  overhear(from: SimulatedNode, bytes: Uint8Array): void {
     if (from === this.#owner || bytes[0] !== MEMBERSHIP_KIND) return;
     this.overheard += 1;
     const before = this.#membership.counters().unknownKey;

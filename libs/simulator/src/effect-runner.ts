@@ -6,14 +6,14 @@ import type { Packet, SimulatedNetwork } from "./network.ts";
 import type { Revocations } from "./revocations.ts";
 import type { SimulatedApp } from "./simulated-app.ts";
 import type { SimulatedKubernetes } from "./simulated-kubernetes.ts";
-import { descriptionOf, type MachineRunner, type SimulatedMachine } from "./simulated-machine.ts";
+import { descriptionOf, type NodeRunner, type SimulatedNode } from "./simulated-node.ts";
 import type { Timeline } from "./timeline.ts";
 import type { Views } from "./views.ts";
 
 export interface EffectHost {
   readonly timeline: Timeline;
   readonly fleet: Fleet;
-  readonly runner: MachineRunner;
+  readonly runner: NodeRunner;
   readonly network: SimulatedNetwork;
   readonly kubernetes: SimulatedKubernetes;
   readonly clusters: Clusters;
@@ -22,7 +22,7 @@ export interface EffectHost {
   readonly faults: FaultInjector;
   readonly revocations: Revocations;
   readonly persistLateMs: number;
-  readonly note: (machine: SimulatedMachine, what: string) => void;
+  readonly note: (node: SimulatedNode, what: string) => void;
 }
 
 /**
@@ -36,39 +36,39 @@ export class EffectRunner {
     this.#host = host;
   }
 
-  apply(machine: SimulatedMachine, effect: NodeProtocolEffect): void {
+  apply(node: SimulatedNode, effect: NodeProtocolEffect): void {
     const { app, views, note } = this.#host;
     switch (effect.kind) {
       case "persist":
-        return this.#persist(machine, effect.state);
+        return this.#persist(node, effect.state);
       case "send": {
         const to = this.#host.fleet.at(effect.to);
-        return to && this.#send(machine, to, effect);
+        return to && this.#send(node, to, effect);
       }
       case "multicast":
         if (!this.#host.network.hasMulticast) return;
-        for (const to of this.#host.fleet.all) if (to !== machine) this.#send(machine, to, effect);
+        for (const to of this.#host.fleet.all) if (to !== node) this.#send(node, to, effect);
         return;
       case "application":
-        return app.admit(machine, effect.applicant.nodeId);
+        return app.admit(node, effect.applicant.nodeId);
       case "admitted":
       case "epoch":
       case "established":
-        return this.#become(machine, effect);
+        return this.#become(node, effect);
       case "member-changed":
-        return views.note(machine, effect.member);
+        return views.note(node, effect.member);
       case "fact-learned":
         return;
       case "ring-key":
-        return this.#host.revocations.noteRing(machine, effect.ringKey);
+        return this.#host.revocations.noteRing(node, effect.ringKey);
       case "message":
-        return app.receive(machine, effect.topic, effect.body);
+        return app.receive(node, effect.topic, effect.body);
       case "misconduct":
         throw new InvariantViolation(
-          `${machine.number} reports misconduct (${effect.what}) by ${this.#host.fleet.find(effect.nodeId).number}, but all nodes are correct`,
+          `${node.number} reports misconduct (${effect.what}) by ${this.#host.fleet.find(effect.nodeId).number}, but all nodes are correct`,
         );
       case "diagnostic":
-        return note(machine, `reports ${effect.diagnostic.kind}`);
+        return note(node, `reports ${effect.diagnostic.kind}`);
       default:
         effect satisfies never;
     }
@@ -77,61 +77,61 @@ export class EffectRunner {
   /** Notifies the node that it has become a voter of the control plane of bootstrap epoch `epoch`. */
   joined(number: number, epoch: number): void {
     const { fleet, runner, note } = this.#host;
-    const machine = fleet.get(number);
-    note(machine, `has joined epoch ${epoch}`);
-    runner.step(machine, { kind: "joined", epoch });
-    runner.step(machine, { kind: "describe", description: descriptionOf("ready", epoch) });
+    const node = fleet.get(number);
+    note(node, `has joined epoch ${epoch}`);
+    runner.step(node, { kind: "joined", epoch });
+    runner.step(node, { kind: "describe", description: descriptionOf("ready", epoch) });
   }
 
-  #persist(machine: SimulatedMachine, state: Uint8Array): void {
+  #persist(node: SimulatedNode, state: Uint8Array): void {
     const { persistLateMs, timeline } = this.#host;
-    if (persistLateMs === 0) machine.disk = state;
+    if (persistLateMs === 0) node.disk = state;
     else {
-      const { starts } = machine;
+      const { starts } = node;
       timeline.after(persistLateMs, () => {
-        if (machine.isUp && machine.starts === starts) machine.disk = state;
+        if (node.isUp && node.starts === starts) node.disk = state;
       });
     }
     // After admission, genesis ballots no longer matter and the state grows.
-    if (machine.clusterId === undefined) this.#noteBallot(machine, state);
+    if (node.clusterId === undefined) this.#noteBallot(node, state);
   }
 
-  #noteBallot(machine: SimulatedMachine, state: Uint8Array): void {
+  #noteBallot(node: SimulatedNode, state: Uint8Array): void {
     const { faults, clusters } = this.#host;
     const { genesisBallot, bootCounter } = decodeNodeState(state);
-    clusters.noteBootCounter(machine.nodeId, bootCounter);
-    if (genesisBallot.accepted) faults.trigger("accepted", machine.number);
-    else if (genesisBallot.promised?.proposer === machine.nodeId) faults.trigger("proposing", machine.number);
+    clusters.noteBootCounter(node.nodeId, bootCounter);
+    if (genesisBallot.accepted) faults.trigger("accepted", node.number);
+    else if (genesisBallot.promised?.proposer === node.nodeId) faults.trigger("proposing", node.number);
   }
 
   #become(
-    machine: SimulatedMachine,
+    node: SimulatedNode,
     effect: Extract<NodeProtocolEffect, { kind: "admitted" | "epoch" | "established" }>,
   ): void {
     const { fleet, faults, kubernetes, clusters, note } = this.#host;
     switch (effect.kind) {
       case "admitted":
-        note(machine, `is member ${effect.index} of ${effect.clusterId.slice(0, 8)}`);
-        machine.clusterId = effect.clusterId;
-        machine.homeId = effect.clusterId;
-        clusters.noteMember(machine.nodeId, effect.clusterId, effect.index);
-        return faults.trigger("decided", machine.number);
+        note(node, `is member ${effect.index} of ${effect.clusterId.slice(0, 8)}`);
+        node.clusterId = effect.clusterId;
+        node.homeId = effect.clusterId;
+        clusters.noteMember(node.nodeId, effect.clusterId, effect.index);
+        return faults.trigger("decided", node.number);
       case "epoch":
         note(
-          machine,
+          node,
           `learns that epoch ${effect.epoch} is initialized by ${fleet.find(effect.initialiser).number}`,
         );
-        this.#clusterOf(machine).noteEpoch(effect.epoch, effect.initialiser);
-        if (effect.epoch > 0) faults.trigger("superseded", machine.number);
-        else if (effect.initialiser === machine.nodeId) faults.trigger("appointed", machine.number);
-        return kubernetes.follow(machine.number, effect.epoch, effect.initialiser);
+        this.#clusterOf(node).noteEpoch(effect.epoch, effect.initialiser);
+        if (effect.epoch > 0) faults.trigger("superseded", node.number);
+        else if (effect.initialiser === node.nodeId) faults.trigger("appointed", node.number);
+        return kubernetes.follow(node.number, effect.epoch, effect.initialiser);
       case "established": {
         const { epoch, servers } = effect.established;
-        note(machine, `knows: epoch ${epoch} is established`);
-        machine.isEstablished = true;
-        this.#clusterOf(machine).noteEstablished(effect.established);
-        faults.trigger("established", machine.number);
-        if (servers.includes(machine.nodeId)) kubernetes.follow(machine.number, epoch, undefined);
+        note(node, `knows: epoch ${epoch} is established`);
+        node.isEstablished = true;
+        this.#clusterOf(node).noteEstablished(effect.established);
+        faults.trigger("established", node.number);
+        if (servers.includes(node.nodeId)) kubernetes.follow(node.number, epoch, undefined);
         return;
       }
       default:
@@ -139,11 +139,11 @@ export class EffectRunner {
     }
   }
 
-  #clusterOf({ clusterId = "" }: SimulatedMachine): ClusterInvariants {
+  #clusterOf({ clusterId = "" }: SimulatedNode): ClusterInvariants {
     return this.#host.clusters.of(clusterId);
   }
 
-  #send(from: SimulatedMachine, to: SimulatedMachine, message: Packet): void {
+  #send(from: SimulatedNode, to: SimulatedNode, message: Packet): void {
     const { network, timeline, runner } = this.#host;
     const { bytes, byStream } = message;
     network.transmit(from.number, to.number, message, (delayMs) =>

@@ -22,19 +22,19 @@ const { values } = readArguments({
 const first = Number(values.seed ?? values.from);
 const count = values.seed === undefined ? Number(values.seeds) : 1;
 const minutes = Number(values.minutes);
-const acts: Record<string, number> = {};
+const actions: Record<string, number> = {};
 let crashes = 0;
 let failures = 0;
 for (let seed = first; seed < first + count; seed += 1) {
   const report = simulateAutopilot({ seed, durationS: minutes * 60 });
   crashes += report.crashes;
-  for (const [kind, number] of Object.entries(report.acts)) acts[kind] = (acts[kind] ?? 0) + number;
+  for (const [kind, number] of Object.entries(report.acts)) actions[kind] = (actions[kind] ?? 0) + number;
   if (values.seed !== undefined) console.log(report.trace.join("\n"));
   if (report.violations.length === 0) continue;
   failures += 1;
   console.error(`seed ${seed}: ${report.violations.join("; ")}`);
 }
-const done = Object.entries(acts).map(([kind, number]) => `${kind} ${number}`);
+const done = Object.entries(actions).map(([kind, number]) => `${kind} ${number}`);
 console.log(
   `${count} runs of ${minutes} + ${minutes} minutes, ${crashes} crashes, actions: ${done.join(", ")}; ${failures} failed`,
 );

@@ -18,7 +18,7 @@ const { values } = readArguments({
     from: { type: "string", default: "1" },
   },
 });
-const [count, machines, first] = [values.seeds, values.nodes, values.from].map(Number) as [
+const [count, nodes, first] = [values.seeds, values.nodes, values.from].map(Number) as [
   number,
   number,
   number,
@@ -30,8 +30,8 @@ const controls: RotationOutcome[] = [];
 let failures = 0;
 for (let seed = first; seed < first + count; seed += 1) {
   try {
-    outcomes.push(simulateRotation({ seed, machines, loss }));
-    controls.push(simulateRotation({ seed, machines, loss, rotates: false }));
+    outcomes.push(simulateRotation({ seed, machines: nodes, loss }));
+    controls.push(simulateRotation({ seed, machines: nodes, loss, rotates: false }));
   } catch (error) {
     failures += 1;
     console.error(describeError(error));
@@ -43,7 +43,7 @@ const longest = outcomes.map(({ longestMs }) => longestMs).sort((left, right) =>
 const seconds = (at: number): string =>
   ((longest[Math.floor(at * (longest.length - 1))] ?? 0) / 1_000).toFixed(1);
 console.log(
-  `${count} runs of ${machines} nodes, ${loss * 100} % loss: ${sum(outcomes, (one) => one.rotations)} rotations, ` +
+  `${count} runs of ${nodes} nodes, ${loss * 100} % loss: ${sum(outcomes, (one) => one.rotations)} rotations, ` +
     `longest per run ${seconds(0.5)} s (median), ${seconds(1)} s (maximum); ` +
     `suspicions of members that were up ${sum(outcomes, (one) => one.suspicions)} ` +
     `(without rotations ${sum(controls, (one) => one.suspicions)}), false deaths ${sum(outcomes, (one) => one.falseDeaths)} ` +

@@ -45,9 +45,9 @@ function work({ seeds, machines, focus, withinMs }: Share): void {
   }
 }
 
-function runOne(seed: number, machines: number, focus: Focus): Report {
+function runOne(seed: number, nodeCount: number, focus: Focus): Report {
   try {
-    return { seed, outcome: simulate({ seed, machines, focus }) };
+    return { seed, outcome: simulate({ seed, machines: nodeCount, focus }) };
   } catch (error) {
     return { seed, failure: describeError(error) };
   }
@@ -66,7 +66,7 @@ async function explore(): Promise<void> {
     },
   });
   const only = values.seed ?? process.env["SIM_SEED"];
-  const machines = wholeNumber("--nodes", values.nodes);
+  const nodeCount = wholeNumber("--nodes", values.nodes);
   const from = wholeNumber("--seed", only ?? values.from);
   const count = only === undefined ? wholeNumber("--seeds", values.seeds) : 1;
   const jobs = Math.min(count, wholeNumber("--jobs", values.jobs));
@@ -78,7 +78,7 @@ async function explore(): Promise<void> {
   const reports: Report[] = [];
   const take = (report: Report): void => {
     reports.push(report);
-    if ("failure" in report) printFailure(report, machines, focus);
+    if ("failure" in report) printFailure(report, nodeCount, focus);
     if (reports.length % PROGRESS_EVERY === 0 && reports.length < count)
       console.error(
         `${reports.length} of ${count}, ${reports.filter((one) => "failure" in one).length} failed`,
@@ -86,9 +86,11 @@ async function explore(): Promise<void> {
   };
   const seeds = Array.from({ length: count }, (_, at) => from + at);
   const shares = Array.from({ length: jobs }, (_, job) => seeds.filter((_, at) => at % jobs === job));
-  await Promise.all(shares.map((share) => runShare({ seeds: share, machines, focus, withinMs }, take)));
+  await Promise.all(
+    shares.map((share) => runShare({ seeds: share, machines: nodeCount, focus, withinMs }, take)),
+  );
   if (reports.length < count) console.log(`the time was up after ${reports.length} of ${count} seeds`);
-  console.log(summary(reports, machines, jobs, (performance.now() - startedAt) / 1_000));
+  console.log(summary(reports, nodeCount, jobs, (performance.now() - startedAt) / 1_000));
   process.exitCode = reports.length > 0 && reports.every((report) => "outcome" in report) ? 0 : 1;
 }
 
@@ -101,14 +103,14 @@ function runShare(share: Share, take: (report: Report) => void): Promise<void> {
   });
 }
 
-function printFailure({ seed, failure }: { seed: number; failure: string }, machines: number, focus: Focus) {
+function printFailure({ seed, failure }: { seed: number; failure: string }, nodeCount: number, focus: Focus) {
   console.error(failure);
   console.error(
-    `replay: npx nx run simulator:explore -- --seed ${seed} --nodes ${machines} --focus ${focus}   (commit ${commit()})\n`,
+    `replay: npx nx run simulator:explore -- --seed ${seed} --nodes ${nodeCount} --focus ${focus}   (commit ${commit()})\n`,
   );
 }
 
-function summary(reports: readonly Report[], machines: number, jobs: number, seconds: number): string {
+function summary(reports: readonly Report[], nodeCount: number, jobs: number, seconds: number): string {
   const outcomes = reports.flatMap((report) => ("outcome" in report ? [report.outcome] : []));
   const count = (is: (outcome: Outcome) => boolean): number => outcomes.filter(is).length;
   const inSeconds = (name: "durationMs" | "convergedMs" | "wellMs"): number[] =>
@@ -119,7 +121,7 @@ function summary(reports: readonly Report[], machines: number, jobs: number, sec
     inSeconds("wellMs"),
   ];
   return [
-    `${reports.length} runs of ${machines} nodes in ${seconds.toFixed(1)} s by ${jobs} jobs: ` +
+    `${reports.length} runs of ${nodeCount} nodes in ${seconds.toFixed(1)} s by ${jobs} jobs: ` +
       `${(reports.length / seconds).toFixed(2)} runs/s, ${cpuSeconds(reports.length)} s of CPU time each`,
     `virtual seconds: median ${quantile(durations, 0.5)}; members agreed after the last fault: ` +
       `median ${quantile(convergences, 0.5)}, 99 % ${quantile(convergences, 0.99)}, longest ${quantile(convergences, 1)}`,

@@ -2,7 +2,7 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Instant } from "@cluster-os/std";
 import type { TriggeredFault, Fault, FaultPlan, TriggerPoint } from "./faults.ts";
 import type { Fleet } from "./fleet.ts";
-import type { MachineRunner } from "./simulated-machine.ts";
+import type { NodeRunner } from "./simulated-node.ts";
 import type { SimulatedNetwork } from "./network.ts";
 import type { Timeline } from "./timeline.ts";
 
@@ -11,11 +11,11 @@ export interface FaultHost {
   readonly network: SimulatedNetwork;
   readonly timeline: Timeline;
   readonly fleet: Fleet;
-  readonly runner: MachineRunner;
+  readonly runner: NodeRunner;
   readonly isRevoked: (nodeId: NodeId) => boolean;
   /** Declares that the cluster need not be healthy before `end`. */
   readonly disturbUntil: (end: Instant) => void;
-  readonly note: (what: string, machine?: number) => void;
+  readonly note: (what: string, node?: number) => void;
 }
 
 /** Executes a fault plan, which has both timed faults and faults triggered by protocol events. */
@@ -51,36 +51,34 @@ export class FaultInjector {
   }
 
   /** Records that a node has reached a trigger point, and injects the fault that waits for it. */
-  trigger(point: TriggerPoint, machine: number): void {
+  trigger(point: TriggerPoint, node: number): void {
     const triggered = this.#triggeredFaults.get(point);
     const arrived = this.#arrived.get(point) ?? new Set<number>();
-    this.#arrived.set(point, arrived.add(machine));
+    this.#arrived.set(point, arrived.add(node));
     if (!triggered || arrived.size <= triggered.skip) return;
     this.#triggeredFaults.delete(point);
     const at = this.#host.timeline.now + triggered.afterMs;
     this.#host.disturbUntil(at + triggered.ms);
     // Without a delay, the fault hits within the same step, before the node can notify any other.
-    if (triggered.afterMs === 0) this.#attack(triggered, machine);
-    else this.#host.timeline.at(at, () => this.#attack(triggered, machine));
+    if (triggered.afterMs === 0) this.#attack(triggered, node);
+    else this.#host.timeline.at(at, () => this.#attack(triggered, node));
   }
 
-  #attack({ kind, ms, afterMs, isPermanent, pick }: TriggeredFault, machine: number): void {
+  #attack({ kind, ms, afterMs, isPermanent, pick }: TriggeredFault, node: number): void {
     const at = this.#host.timeline.now;
-    const others = this.#host.fleet.numbers.filter((other) => other !== machine);
+    const others = this.#host.fleet.numbers.filter((other) => other !== node);
     switch (kind) {
       case "isolate":
-        return this.#startFault({ kind: "partition", at, ms, side: [machine], isOneWay: false });
+        return this.#startFault({ kind: "partition", at, ms, side: [node], isOneWay: false });
       case "mute":
-        return this.#startFault({ kind: "mute", at, ms, machine });
+        return this.#startFault({ kind: "mute", at, ms, node });
       case "sever": {
         const other = others[Math.floor(pick * others.length)];
-        return other === undefined
-          ? undefined
-          : this.#startFault({ kind, at, ms, machines: [machine, other] });
+        return other === undefined ? undefined : this.#startFault({ kind, at, ms, nodes: [node, other] });
       }
       case "crash":
-        if (isPermanent) this.#failPermanently(machine);
-        return this.#startFault({ kind: "crash", at, ms, machine, isMidStep: afterMs === 0 });
+        if (isPermanent) this.#failPermanently(node);
+        return this.#startFault({ kind: "crash", at, ms, node, isMidStep: afterMs === 0 });
       default:
         kind satisfies never;
     }
@@ -94,18 +92,18 @@ export class FaultInjector {
     this.#disturbedUntil = Math.max(this.#disturbedUntil, end);
     switch (fault.kind) {
       case "crash":
-        return runner.crash(fleet.get(fault.machine), fault.ms, fault.isMidStep);
+        return runner.crash(fleet.get(fault.node), fault.ms, fault.isMidStep);
       case "freeze":
-        note(`is frozen until ${Math.round(end)}`, fault.machine);
-        return runner.freeze(fleet.get(fault.machine), fault.ms);
+        note(`is frozen until ${Math.round(end)}`, fault.node);
+        return runner.freeze(fleet.get(fault.node), fault.ms);
       case "clock":
-        note(`has its clock set by ${Math.round(fault.byMs)} ms`, fault.machine);
-        fleet.get(fault.machine).clockOffsetMs += fault.byMs;
+        note(`has its clock set by ${Math.round(fault.byMs)} ms`, fault.node);
+        fleet.get(fault.node).clockOffsetMs += fault.byMs;
         return;
       case "partition":
         return this.#partition(fault.side, end, fault.isOneWay);
       case "sever": {
-        const [one, other] = fault.machines;
+        const [one, other] = fault.nodes;
         return this.#cut(end, `sever ${one} and ${other}`, [
           [one, other],
           [other, one],
@@ -114,14 +112,14 @@ export class FaultInjector {
       case "mute":
         return this.#cut(
           end,
-          `mute ${fault.machine}`,
-          numbers.map((other) => [fault.machine, other]),
+          `mute ${fault.node}`,
+          numbers.map((other) => [fault.node, other]),
         );
       case "deafen":
         return this.#cut(
           end,
-          `deafen ${fault.machine}`,
-          numbers.map((other) => [other, fault.machine]),
+          `deafen ${fault.node}`,
+          numbers.map((other) => [other, fault.node]),
         );
       case "storm":
         note(`storm: loss ${fault.conditions.loss.toFixed(2)}`);
@@ -135,11 +133,11 @@ export class FaultInjector {
   }
 
   #failPermanently(number: number): void {
-    const machine = this.#host.fleet.get(number);
+    const node = this.#host.fleet.get(number);
     // A cluster with fewer than three servers cannot recover from losing one.
-    const servers = machine.protocol?.genesis?.payload.servers ?? [];
+    const servers = node.protocol?.genesis?.payload.servers ?? [];
     if (servers.filter((nodeId) => !this.#host.isRevoked(nodeId)).length < 3) return;
-    machine.isLost = true;
+    node.isLost = true;
     this.#host.note("fails permanently", number);
   }
 

@@ -7,7 +7,7 @@ export type Fault =
       readonly kind: "crash";
       readonly at: Instant;
       readonly ms: number;
-      readonly machine: number;
+      readonly node: number;
       readonly isMidStep: boolean;
     }
   | {
@@ -19,25 +19,25 @@ export type Fault =
       readonly isOneWay: boolean;
     }
   /** The process pauses and then resumes, as when a host swaps or a VM is migrated. */
-  | { readonly kind: "freeze"; readonly at: Instant; readonly ms: number; readonly machine: number }
+  | { readonly kind: "freeze"; readonly at: Instant; readonly ms: number; readonly node: number }
   /** The wall clock jumps permanently. */
   | {
       readonly kind: "clock";
       readonly at: Instant;
       readonly ms: 0;
-      readonly machine: number;
+      readonly node: number;
       readonly byMs: number;
     }
   /** Drops the node's outgoing packets. */
-  | { readonly kind: "mute"; readonly at: Instant; readonly ms: number; readonly machine: number }
+  | { readonly kind: "mute"; readonly at: Instant; readonly ms: number; readonly node: number }
   /** Drops the node's incoming packets. */
-  | { readonly kind: "deafen"; readonly at: Instant; readonly ms: number; readonly machine: number }
+  | { readonly kind: "deafen"; readonly at: Instant; readonly ms: number; readonly node: number }
   /** Drops the packets between two nodes. All others still reach both. */
   | {
       readonly kind: "sever";
       readonly at: Instant;
       readonly ms: number;
-      readonly machines: readonly [number, number];
+      readonly nodes: readonly [number, number];
     }
   | { readonly kind: "storm"; readonly at: Instant; readonly ms: number; readonly conditions: Conditions };
 
@@ -111,10 +111,10 @@ interface Style {
 }
 
 /** Plans the faults of one run. */
-export function planFaults(rng: Rng, machines: number, focus: Focus): FaultPlan {
+export function planFaults(rng: Rng, nodeCount: number, focus: Focus): FaultPlan {
   const style = styleOf(rng, focus);
   const faults = rng.fraction() < style.calm ? 0 : randomInteger(rng, style.mostFaults + 1);
-  const numbers = Array.from({ length: machines }, (_, at) => at + 1);
+  const numbers = Array.from({ length: nodeCount }, (_, at) => at + 1);
   return {
     bootAt: numbers.map(() => rng.fraction() * style.bootSpreadMs),
     conditions: {
@@ -123,8 +123,8 @@ export function planFaults(rng: Rng, machines: number, focus: Focus): FaultPlan 
       delayMs: [0.5, style.slowestMs],
     },
     faults: Array.from({ length: faults }, () => planFault(rng, numbers, style)),
-    triggeredFaults: faults === 0 && style.calm > 0 ? [] : planTriggeredFaults(rng, machines, style),
-    expect: expectation(rng, machines, focus),
+    triggeredFaults: faults === 0 && style.calm > 0 ? [] : planTriggeredFaults(rng, nodeCount, style),
+    expect: expectation(rng, nodeCount, focus),
   };
 }
 
@@ -138,11 +138,11 @@ export function planSetting(seed: number, focus: Focus): Setting {
   return { isFiltered, revokeAt: isRevoked ? revokeAt : Infinity, hasBlackout };
 }
 
-function expectation(rng: Rng, machines: number, focus: Focus): number | undefined {
+function expectation(rng: Rng, nodeCount: number, focus: Focus): number | undefined {
   if (focus === "all" && rng.fraction() < 0.1) return undefined;
   // If `expect` is even, one extra node can never bootstrap a second cluster. See libs/formation.
-  const hasSurplus = machines > 1 && machines % 2 === 1 && rng.fraction() < 0.3;
-  return machines - (hasSurplus ? 1 : 0);
+  const hasSurplus = nodeCount > 1 && nodeCount % 2 === 1 && rng.fraction() < 0.3;
+  return nodeCount - (hasSurplus ? 1 : 0);
 }
 
 function styleOf(rng: Rng, focus: Focus): Style {
@@ -216,19 +216,19 @@ const LONGEST_CLOCK_STEP_MS = 86_400_000;
 function planFault(rng: Rng, numbers: readonly number[], style: Style): Fault {
   const at = style.faultsFromMs + (style.faultsUntilMs - style.faultsFromMs) * rng.fraction() ** 1.5;
   const ms = 500 + style.longestFaultMs * rng.fraction() ** 2;
-  const machine = numbers[randomInteger(rng, numbers.length)] as number;
+  const node = numbers[randomInteger(rng, numbers.length)] as number;
   const dice = rng.fraction();
-  if (dice < 0.35) return { kind: "crash", at, ms, machine, isMidStep: rng.fraction() < 0.5 };
+  if (dice < 0.35) return { kind: "crash", at, ms, node, isMidStep: rng.fraction() < 0.5 };
   if (dice < 0.6) {
     const count = 1 + randomInteger(rng, Math.max(1, numbers.length - 1));
     const side = shuffled(rng, numbers).slice(0, count);
     return { kind: "partition", at, ms, side, isOneWay: rng.fraction() < 0.25 };
   }
-  if (dice < 0.66) return { kind: "mute", at, ms, machine };
-  if (dice < 0.72) return { kind: "deafen", at, ms, machine };
-  if (dice < 0.82) return { kind: "freeze", at, ms, machine };
+  if (dice < 0.66) return { kind: "mute", at, ms, node };
+  if (dice < 0.72) return { kind: "deafen", at, ms, node };
+  if (dice < 0.82) return { kind: "freeze", at, ms, node };
   if (dice < 0.87)
-    return { kind: "clock", at, ms: 0, machine, byMs: LONGEST_CLOCK_STEP_MS * (2 * rng.fraction() - 1) };
+    return { kind: "clock", at, ms: 0, node, byMs: LONGEST_CLOCK_STEP_MS * (2 * rng.fraction() - 1) };
   return {
     kind: "storm",
     at,
@@ -237,7 +237,7 @@ function planFault(rng: Rng, numbers: readonly number[], style: Style): Fault {
   };
 }
 
-function planTriggeredFaults(rng: Rng, machines: number, style: Style): TriggeredFault[] {
+function planTriggeredFaults(rng: Rng, nodeCount: number, style: Style): TriggeredFault[] {
   const between = (least: number, most: number): number => least + (most - least) * rng.fraction();
   const now = { skip: 0, afterMs: 0, isPermanent: false, pick: rng.fraction() };
   const makers: Readonly<Record<TriggerPoint, () => TriggeredFault>> = {
@@ -245,7 +245,7 @@ function planTriggeredFaults(rng: Rng, machines: number, style: Style): Triggere
     accepted: () => ({
       ...now,
       point: "accepted",
-      skip: randomInteger(rng, Math.min(3, machines)),
+      skip: randomInteger(rng, Math.min(3, nodeCount)),
       kind: "crash",
       afterMs: between(0, 20),
       ms: between(100, 1_500),
@@ -270,7 +270,7 @@ function planTriggeredFaults(rng: Rng, machines: number, style: Style): Triggere
             afterMs: between(0, 25_000),
             ms: between(1_000, 60_000),
             // With three or more nodes, one may fail permanently after the cluster has formed.
-            isPermanent: machines >= 3 && rng.fraction() < 0.5,
+            isPermanent: nodeCount >= 3 && rng.fraction() < 0.5,
           },
     superseded: () => ({
       ...now,

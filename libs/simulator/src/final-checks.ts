@@ -2,7 +2,7 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Instant } from "@cluster-os/std";
 import type { Focus } from "./faults.ts";
 import type { Fleet } from "./fleet.ts";
-import type { SimulatedMachine } from "./simulated-machine.ts";
+import type { SimulatedNode } from "./simulated-node.ts";
 import type { Views } from "./views.ts";
 
 export interface FinalCheckHost {
@@ -17,32 +17,29 @@ export interface FinalCheckHost {
  * are ignored.
  */
 export function findIncomplete(host: FinalCheckHost): string | undefined {
-  const machines = remaining(host);
-  for (const { number, protocol } of machines) {
+  const nodes = remaining(host);
+  for (const { number, protocol } of nodes) {
     if (!protocol) return `${number} is down`;
     if (protocol.roster === undefined) return `${number} is not a member: ${protocol.status.stage}`;
   }
   if (host.focus === "genesis") return undefined;
   const disagreement = findDisagreement(host);
   if (disagreement !== undefined) return disagreement;
-  for (const machine of machines)
-    if (!machine.isEstablished) return `${machine.number} knows of no established epoch`;
+  for (const node of nodes) if (!node.isEstablished) return `${node.number} knows of no established epoch`;
   return undefined;
 }
 
 /** Describes a member that does not see all its peers as alive, or that sees a removed node as alive. */
 export function findDisagreement(host: FinalCheckHost): string | undefined {
-  const machines = remaining(host).filter(({ clusterId }) => clusterId !== undefined);
+  const nodes = remaining(host).filter(({ clusterId }) => clusterId !== undefined);
   const sizes = new Map<string, number>();
-  for (const { clusterId = "" } of machines) sizes.set(clusterId, (sizes.get(clusterId) ?? 0) + 1);
-  const wrong = machines.find(
-    (machine) => aliveOn(machine, host).size !== (sizes.get(machine.clusterId ?? "") ?? 0) - 1,
-  );
+  for (const { clusterId = "" } of nodes) sizes.set(clusterId, (sizes.get(clusterId) ?? 0) + 1);
+  const wrong = nodes.find((node) => aliveOn(node, host).size !== (sizes.get(node.clusterId ?? "") ?? 0) - 1);
   if (!wrong) return undefined;
   const alive = aliveOn(wrong, host);
-  const ghost = [...alive].find((nodeId) => !machines.some((machine) => machine.nodeId === nodeId));
+  const ghost = [...alive].find((nodeId) => !nodes.some((node) => node.nodeId === nodeId));
   if (ghost) return `${wrong.number} considers ${host.fleet.find(ghost).number} alive, which is gone`;
-  const unseen = machines.find(
+  const unseen = nodes.find(
     (other) => other !== wrong && other.clusterId === wrong.clusterId && !alive.has(other.nodeId),
   );
   return `${wrong.number} does not see ${unseen?.number ?? "all"} alive`;
@@ -52,11 +49,11 @@ export function findDisagreement(host: FinalCheckHost): string | undefined {
  * No event is emitted when a revoked node disappears, so after a revocation this queries the protocol
  * directly.
  */
-function aliveOn(machine: SimulatedMachine, { views, revoked }: FinalCheckHost): ReadonlySet<NodeId> {
-  return revoked.size === 0 ? views.alive(machine) : membersAlive(machine);
+function aliveOn(node: SimulatedNode, { views, revoked }: FinalCheckHost): ReadonlySet<NodeId> {
+  return revoked.size === 0 ? views.alive(node) : membersAlive(node);
 }
 
-function membersAlive({ nodeId: self, protocol }: SimulatedMachine): ReadonlySet<NodeId> {
+function membersAlive({ nodeId: self, protocol }: SimulatedNode): ReadonlySet<NodeId> {
   const members = protocol?.members() ?? [];
   return new Set(
     members.filter(({ nodeId, status }) => status === "alive" && nodeId !== self).map(({ nodeId }) => nodeId),
@@ -69,11 +66,11 @@ export function findRevokedMember(
   isOut: (nodeId: NodeId) => boolean,
 ): string | undefined {
   if (revoked.size === 0) return undefined;
-  for (const machine of fleet.all) {
-    if (!machine.isUp || revoked.has(machine.nodeId)) continue;
-    const late = [...membersAlive(machine)].find(isOut);
+  for (const node of fleet.all) {
+    if (!node.isUp || revoked.has(node.nodeId)) continue;
+    const late = [...membersAlive(node)].find(isOut);
     if (late !== undefined)
-      return `${fleet.find(late).number}, which was revoked, is still a member on ${machine.number}`;
+      return `${fleet.find(late).number}, which was revoked, is still a member on ${node.number}`;
   }
   return undefined;
 }
@@ -82,13 +79,13 @@ export function findRevokedMember(
 export function findViewMismatch({ fleet, views, revoked }: FinalCheckHost): string | undefined {
   if (revoked.size > 0) return undefined;
   const mismatched = fleet.all.find(
-    (machine) => machine.isUp && membersAlive(machine).size !== views.alive(machine).size,
+    (node) => node.isUp && membersAlive(node).size !== views.alive(node).size,
   );
   return mismatched && `${mismatched.number} has other members alive than its events reported`;
 }
 
 /** Returns the nodes that are neither permanently failed nor revoked. */
-function remaining({ fleet, revoked }: FinalCheckHost): readonly SimulatedMachine[] {
+function remaining({ fleet, revoked }: FinalCheckHost): readonly SimulatedNode[] {
   return fleet.all.filter(({ isLost, nodeId }) => !isLost && !revoked.has(nodeId));
 }
 
@@ -106,6 +103,6 @@ export const HEALTHY_WITHIN_MS: Instant = 120_000;
  * be declared failed this long after a fault, by a peer that probed it then and waits eight times as long as
  * usual.
  */
-export function deathKnownWithinMs(machines: number): number {
-  return 10_000 + 10_000 * Math.max(1, Math.log10(machines));
+export function deathKnownWithinMs(nodeCount: number): number {
+  return 10_000 + 10_000 * Math.max(1, Math.log10(nodeCount));
 }

@@ -1,22 +1,22 @@
 import type { NodeId } from "@cluster-os/identity";
 import { invariant } from "@cluster-os/std";
-import type { SimulatedMachine } from "./simulated-machine.ts";
+import type { SimulatedNode } from "./simulated-node.ts";
 
 /** All nodes, indexed by number, address and node ID. */
 export class Fleet {
-  readonly #byNumber = new Map<number, SimulatedMachine>();
-  readonly #byAddress = new Map<string, SimulatedMachine>();
-  readonly #byNodeId = new Map<NodeId, SimulatedMachine>();
-  #all: readonly SimulatedMachine[] = [];
+  readonly #byNumber = new Map<number, SimulatedNode>();
+  readonly #byAddress = new Map<string, SimulatedNode>();
+  readonly #byNodeId = new Map<NodeId, SimulatedNode>();
+  #all: readonly SimulatedNode[] = [];
 
-  add(machine: SimulatedMachine): void {
-    this.#byNumber.set(machine.number, machine);
-    this.#byAddress.set(machine.address, machine);
-    this.#byNodeId.set(machine.nodeId, machine);
+  add(node: SimulatedNode): void {
+    this.#byNumber.set(node.number, node);
+    this.#byAddress.set(node.address, node);
+    this.#byNodeId.set(node.nodeId, node);
     this.#all = [...this.#byNumber.values()];
   }
 
-  get all(): readonly SimulatedMachine[] {
+  get all(): readonly SimulatedNode[] {
     return this.#all;
   }
 
@@ -24,19 +24,19 @@ export class Fleet {
     return [...this.#byNumber.keys()];
   }
 
-  at(address: string): SimulatedMachine | undefined {
+  at(address: string): SimulatedNode | undefined {
     return this.#byAddress.get(address);
   }
 
-  get(number: number): SimulatedMachine {
-    const machine = this.#byNumber.get(number);
-    invariant(machine, `there is a machine ${number}`);
-    return machine;
+  get(number: number): SimulatedNode {
+    const node = this.#byNumber.get(number);
+    invariant(node, `there is a node ${number}`);
+    return node;
   }
 
-  find(nodeId: NodeId): SimulatedMachine {
-    const machine = this.#byNodeId.get(nodeId);
-    invariant(machine, `there is a machine ${nodeId}`);
-    return machine;
+  find(nodeId: NodeId): SimulatedNode {
+    const node = this.#byNodeId.get(nodeId);
+    invariant(node, `there is a node ${nodeId}`);
+    return node;
   }
 }

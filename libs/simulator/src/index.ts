@@ -22,7 +22,7 @@ export {
   type ReplicationRunOptions,
   type ReplicationRunReport,
 } from "./replication/run.ts";
-export type { ReplicationVariation } from "./replication/machine.ts";
+export type { ReplicationVariation } from "./replication/node.ts";
 export { simulateFencing, type FencingRunOptions, type FencingRunReport } from "./fencing/run.ts";
 export type { FencingVariation } from "./fencing/world.ts";
 export type { Conditions } from "./network.ts";

@@ -16,7 +16,7 @@ import type { SimulatedNetwork } from "./network.ts";
 import type { Outcome } from "./options.ts";
 import { REVOKED_WITHIN_MS, type Revocations } from "./revocations.ts";
 import type { SimulatedApp } from "./simulated-app.ts";
-import type { MachineRunner, SimulatedMachine } from "./simulated-machine.ts";
+import type { NodeRunner, SimulatedNode } from "./simulated-node.ts";
 import type { SimulatedKubernetes } from "./simulated-kubernetes.ts";
 import type { Timeline } from "./timeline.ts";
 import type { Views } from "./views.ts";
@@ -25,7 +25,7 @@ export interface RecoveryHost {
   readonly timeline: Timeline;
   readonly rng: Rng;
   readonly fleet: Fleet;
-  readonly runner: MachineRunner;
+  readonly runner: NodeRunner;
   readonly network: SimulatedNetwork;
   readonly kubernetes: SimulatedKubernetes;
   readonly clusters: Clusters;
@@ -65,7 +65,7 @@ export class RecoveryPhase {
   #agreedAt: Instant = 0;
   /** The times from the last fault to agreement and to a healthy cluster. Undefined until then. */
   #convergedMs: number | undefined;
-  #wellMs: number | undefined;
+  #healthyMs: number | undefined;
   /** The maximum of each of these times in this run. */
   readonly #longest = { convergedMs: 0, wellMs: 0 };
   outcome: Outcome | undefined;
@@ -105,18 +105,18 @@ export class RecoveryPhase {
     if (late !== undefined) throw new InvariantViolation(late);
     this.#requireAgreement(now);
     const missing = findIncomplete(this.#scene);
-    if (missing === undefined) this.#wellMs ??= now - this.#quietAt;
-    const needsPerson = missing !== undefined && this.#needsAdministrator(now);
-    if (missing !== undefined && !needsPerson) {
+    if (missing === undefined) this.#healthyMs ??= now - this.#quietAt;
+    const needsAdministrator = missing !== undefined && this.#needsAdministrator(now);
+    if (missing !== undefined && !needsAdministrator) {
       if (now > this.#quietAt + HEALTHY_WITHIN_MS)
         throw new Error(`not healthy after the last fault: ${missing}`);
       return;
     }
     if (now < this.#watchUntil) return;
-    const scenario = needsPerson ? undefined : this.#scenarios.shift();
+    const scenario = needsAdministrator ? undefined : this.#scenarios.shift();
     if (scenario) return this.#play(scenario, now);
     this.#checkFinalInvariants();
-    this.#outcomeAt(now, needsPerson);
+    this.#outcomeAt(now, needsAdministrator);
   }
 
   get #scene() {
@@ -137,9 +137,9 @@ export class RecoveryPhase {
   #updateLongest(): void {
     const { convergedMs, wellMs } = this.#longest;
     this.#longest.convergedMs = Math.max(convergedMs, this.#convergedMs ?? 0);
-    this.#longest.wellMs = Math.max(wellMs, this.#wellMs ?? 0);
+    this.#longest.wellMs = Math.max(wellMs, this.#healthyMs ?? 0);
     this.#convergedMs = undefined;
-    this.#wellMs = undefined;
+    this.#healthyMs = undefined;
   }
 
   #play(scenario: Scenario, now: Instant): void {
@@ -184,13 +184,11 @@ export class RecoveryPhase {
    */
   #kill(now: Instant): void {
     const { fleet, timeline, faults, views } = this.#host;
-    const victim = this.#pick(
-      fleet.all.filter((machine) => machine.isUp && this.#peersOf(machine).length >= 2),
-    );
+    const victim = this.#pick(fleet.all.filter((node) => node.isUp && this.#peersOf(node).length >= 2));
     if (!victim) return;
     const withinMs = deathKnownWithinMs(fleet.all.length);
     views.watchDeath(victim.nodeId);
-    faults.inject({ kind: "crash", at: now, ms: withinMs + 2_000, machine: victim.number, isMidStep: false });
+    faults.inject({ kind: "crash", at: now, ms: withinMs + 2_000, node: victim.number, isMidStep: false });
     timeline.after(withinMs, () => views.requireDeathKnown(victim, this.#peersOf(victim)));
   }
 
@@ -202,12 +200,12 @@ export class RecoveryPhase {
     const { fleet, faults, network, rng, note } = this.#host;
     if (rng.fraction() < 0.5) network.hasMulticast = false;
     note(`a power cut; multicast is ${network.hasMulticast ? "forwarded" : "filtered"}`);
-    for (const machine of fleet.numbers)
+    for (const node of fleet.numbers)
       faults.inject({
         kind: "crash",
         at: now,
         ms: 1_000 + 4_000 * rng.fraction(),
-        machine,
+        node,
         isMidStep: false,
       });
     const side = shuffled(rng, fleet.numbers).slice(0, 1 + randomInteger(rng, fleet.all.length));
@@ -215,7 +213,7 @@ export class RecoveryPhase {
   }
 
   /** Returns the other running members of the node's cluster, or none if the node is revoked. */
-  #peersOf({ nodeId: self, homeId }: SimulatedMachine): readonly SimulatedMachine[] {
+  #peersOf({ nodeId: self, homeId }: SimulatedNode): readonly SimulatedNode[] {
     const { revocations } = this.#host;
     if (revocations.has(self)) return [];
     return this.#host.fleet.all.filter(
@@ -233,8 +231,8 @@ export class RecoveryPhase {
     this.#watchUntil = now + 10 * PAUSE_MS;
   }
 
-  #pick(machines: readonly SimulatedMachine[]): SimulatedMachine | undefined {
-    return machines[randomInteger(this.#host.rng, machines.length)];
+  #pick(nodes: readonly SimulatedNode[]): SimulatedNode | undefined {
+    return nodes[randomInteger(this.#host.rng, nodes.length)];
   }
 
   /**
@@ -277,7 +275,7 @@ export class RecoveryPhase {
     if (contradiction !== undefined) throw new InvariantViolation(contradiction);
   }
 
-  #outcomeAt(now: Instant, needsPerson: boolean): void {
+  #outcomeAt(now: Instant, needsAdministrator: boolean): void {
     this.#updateLongest();
     const { clusters, runner } = this.#host;
     const epochs = Math.max(0, ...clusters.all.map(({ established }) => established?.epoch ?? 0)) + 1;
@@ -287,7 +285,7 @@ export class RecoveryPhase {
       steps: runner.steps,
       epochs,
       clusters: clusters.all.length,
-      needsPerson,
+      needsPerson: needsAdministrator,
     };
   }
 }

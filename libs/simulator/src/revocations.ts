@@ -5,21 +5,21 @@ import { randomInteger, type Instant, type Rng } from "@cluster-os/std";
 import { AGREED_WITHIN_MS } from "./agreement-time.ts";
 import type { Fleet } from "./fleet.ts";
 import { InvariantViolation } from "./invariants.ts";
-import type { MachineRunner, SimulatedMachine } from "./simulated-machine.ts";
+import type { NodeRunner, SimulatedNode } from "./simulated-node.ts";
 
 export interface RevocationsHost {
   readonly rng: Rng;
   readonly fleet: Fleet;
-  readonly runner: MachineRunner;
+  readonly runner: NodeRunner;
   readonly now: () => Instant;
   /** When the last fault that has started ends. */
   readonly disturbedUntil: () => Instant;
   /** Returns the servers of the node's cluster, or none before the control plane is established. */
-  readonly serversOf: (machine: SimulatedMachine) => readonly SimulatedMachine[];
+  readonly serversOf: (node: SimulatedNode) => readonly SimulatedNode[];
   /** Returns those servers that are voters and reachable from the node. */
-  readonly reachableVoters: (machine: SimulatedMachine) => readonly SimulatedMachine[];
+  readonly reachableVoters: (node: SimulatedNode) => readonly SimulatedNode[];
   /** Whether the node can commit an API write, which needs a majority of the servers. */
-  readonly canDecide: (machine: SimulatedMachine) => boolean;
+  readonly canDecide: (node: SimulatedNode) => boolean;
   readonly note: (what: string) => void;
 }
 
@@ -53,13 +53,13 @@ export class Revocations {
   /** Revokes a random member, which may be down or a server. Returns whether a revocation was committed. */
   decide(): boolean {
     const { fleet, rng, now, canDecide, note } = this.#host;
-    const server = fleet.all.find((machine) => machine.isUp && canDecide(machine));
+    const server = fleet.all.find((node) => node.isUp && canDecide(node));
     if (!server) return false;
     const candidates = fleet.all.filter(
-      (machine) =>
-        server.protocol?.roster?.isAdmitted(machine.nodeId) &&
-        !this.has(machine.nodeId) &&
-        this.#canDoWithout(server, machine),
+      (node) =>
+        server.protocol?.roster?.isAdmitted(node.nodeId) &&
+        !this.has(node.nodeId) &&
+        this.#canDoWithout(server, node),
     );
     const victim = candidates[randomInteger(rng, candidates.length)];
     if (!victim) return false;
@@ -73,9 +73,9 @@ export class Revocations {
    * Revoking a server removes a voter, so a majority of the remaining servers must be reachable, as in
    * bootstrap's `planRevocation`.
    */
-  #canDoWithout(server: SimulatedMachine, victim: SimulatedMachine): boolean {
+  #canDoWithout(server: SimulatedNode, victim: SimulatedNode): boolean {
     const { serversOf, reachableVoters } = this.#host;
-    const isOther = (machine: SimulatedMachine): boolean => machine !== victim;
+    const isOther = (node: SimulatedNode): boolean => node !== victim;
     const [staying, living] = [serversOf(server), reachableVoters(server)].map(
       (all) => all.filter(isOther).length,
     );
@@ -88,10 +88,10 @@ export class Revocations {
   repeat(): void {
     if (this.#revokedAt.size === 0) return;
     const { fleet, canDecide } = this.#host;
-    for (const machine of fleet.all) if (machine.isUp && canDecide(machine)) this.#sign(machine);
+    for (const node of fleet.all) if (node.isUp && canDecide(node)) this.#sign(node);
   }
 
-  #sign(server: SimulatedMachine): void {
+  #sign(server: SimulatedNode): void {
     for (const [nodeId, revokedAt] of this.#revokedAt)
       if (server.protocol?.roster?.isRevoked(nodeId) === false)
         this.#host.runner.step(server, { kind: "revoke", nodeId, revokedAt: Math.round(revokedAt) });
@@ -119,12 +119,12 @@ export class Revocations {
       if (!this.isOut(nodeId)) continue;
       const { held } = this.#ringOf(nodeId);
       const read = fleet.all.find(
-        (machine) =>
-          machine.isUp &&
-          machine.clusterId !== undefined &&
-          machine.clusterId === fleet.find(nodeId).homeId &&
-          !this.has(machine.nodeId) &&
-          held.has(this.#ringOf(machine.nodeId).sealing),
+        (node) =>
+          node.isUp &&
+          node.clusterId !== undefined &&
+          node.clusterId === fleet.find(nodeId).homeId &&
+          !this.has(node.nodeId) &&
+          held.has(this.#ringOf(node.nodeId).sealing),
       );
       if (read) return `${fleet.find(nodeId).number}, which was revoked, can read what ${read.number} sends`;
     }
@@ -141,7 +141,7 @@ export class Revocations {
   }
 
   /** Records the ring keys that a node reports. The first node to hold a key is its creator. */
-  noteRing({ nodeId, number, protocol }: SimulatedMachine, { held, sealing }: RingKeyStatus): void {
+  noteRing({ nodeId, number, protocol }: SimulatedNode, { held, sealing }: RingKeyStatus): void {
     const ring = this.#ringOf(nodeId);
     ring.held.add(held);
     ring.sealing = sealing;

@@ -6,7 +6,7 @@ import { EventQueue } from "./event-queue.ts";
 import { SimulationError } from "./options.ts";
 import { SimulatedNetwork, type Packet, type Conditions } from "./network.ts";
 import { installFastCrypto } from "./quick-crypto.ts";
-import { SimulatedMachine } from "./simulated-machine.ts";
+import { SimulatedNode } from "./simulated-node.ts";
 
 export interface RotationOptions {
   readonly seed: number;
@@ -51,7 +51,7 @@ class RotationRun {
   readonly #rng: Rng;
   readonly #queue = new EventQueue();
   readonly #network: SimulatedNetwork;
-  readonly #machines: readonly SimulatedMachine[];
+  readonly #nodes: readonly SimulatedNode[];
   readonly #wakes = new Map<number, Instant>();
   /** Absent or revoked nodes. Suspicions by them or about them are not counted. */
   readonly #excused = new Set<NodeId>();
@@ -67,10 +67,10 @@ class RotationRun {
     this.#options = options;
     this.#rng = seededRng(options.seed);
     this.#network = new SimulatedNetwork(this.#rng, conditions(0));
-    this.#machines = Array.from(
+    this.#nodes = Array.from(
       { length: options.machines },
       (_, index) =>
-        new SimulatedMachine({
+        new SimulatedNode({
           number: index + 1,
           seed: options.seed,
           expect: options.machines,
@@ -80,9 +80,8 @@ class RotationRun {
   }
 
   run(): RotationOutcome {
-    for (const machine of this.#machines)
-      this.#queue.put(500 * this.#rng.fraction(), () => this.#start(machine));
-    this.#runUntil("all are members", () => this.#machines.every((one) => this.#seesAll(one)));
+    for (const node of this.#nodes) this.#queue.put(500 * this.#rng.fraction(), () => this.#start(node));
+    this.#runUntil("all are members", () => this.#nodes.every((one) => this.#seesAll(one)));
     this.#runFor(QUIET_MS);
     this.#network.conditions = conditions(this.#options.loss ?? 0);
     this.#isWatched = true;
@@ -101,14 +100,14 @@ class RotationRun {
   /** Rotates on one server, or on several at once. */
   #rotateTogether(): void {
     const servers = this.#servers();
-    this.#rotate(servers.slice(0, 1 + randomInteger(this.#rng, servers.length)), this.#machines);
+    this.#rotate(servers.slice(0, 1 + randomInteger(this.#rng, servers.length)), this.#nodes);
     this.#runFor(QUIET_MS * this.#rng.fraction());
   }
 
   /** Rotates while one node is down or partitioned, possibly for longer than old keys stay valid. */
   #rotateWithoutOne(): void {
     const away = this.#anyWorker();
-    const others = this.#machines.filter((machine) => machine !== away);
+    const others = this.#nodes.filter((node) => node !== away);
     const isDown = this.#rng.fraction() < 0.5;
     this.#excused.add(away.nodeId);
     if (isDown) away.crash();
@@ -121,7 +120,7 @@ class RotationRun {
     if (isDown) this.#start(away);
     else for (const other of others) this.#cut(away, other, "restore");
     this.#runUntil("the absent nodes are back", () =>
-      this.#machines.every((machine) => this.#hasNewest(machine) && this.#seesAll(machine)),
+      this.#nodes.every((node) => this.#hasNewest(node) && this.#seesAll(node)),
     );
     this.#runFor(2 * QUIET_MS);
     this.#excused.delete(away.nodeId);
@@ -135,8 +134,8 @@ class RotationRun {
   #rotateAgainstOne(): void {
     if (this.#options.rotates === false) return;
     const revoked = this.#anyWorker();
-    const others = this.#machines.filter((machine) => machine !== revoked);
-    const [server] = this.#servers() as [SimulatedMachine];
+    const others = this.#nodes.filter((node) => node !== revoked);
+    const [server] = this.#servers() as [SimulatedNode];
     this.#excused.add(revoked.nodeId);
     this.#rotations += 1;
     const before = newestOf(server);
@@ -144,7 +143,7 @@ class RotationRun {
     this.#step(server, { kind: "revoke", nodeId: revoked.nodeId });
     if (this.#rng.fraction() < 0.5) this.#step(server, { kind: "rotate-ring-key" });
     this.#runUntil("all but the revoked have a new key", () =>
-      others.every((machine) => sealingOf(machine) > before && this.#hasNewest(machine)),
+      others.every((node) => sealingOf(node) > before && this.#hasNewest(node)),
     );
     this.#longestMs = Math.max(this.#longestMs, this.#now - startedAt);
     this.#eavesdropper = new Eavesdropper(revoked, server);
@@ -152,82 +151,82 @@ class RotationRun {
     revoked.crash();
     this.#start(revoked);
     this.#runFor(20_000);
-    const held = decodeNodeState(revoked.disk).ringKeys.map(({ id }) => id);
-    if (Math.max(...held) > before) throw new Error("the revoked node received a newer ring key");
+    const keyIds = decodeNodeState(revoked.disk).ringKeys.map(({ id }) => id);
+    if (Math.max(...keyIds) > before) throw new Error("the revoked node received a newer ring key");
     if (this.#eavesdropper.opened > 0) throw new Error("the revoked node decrypted a later message");
     const missing = others.find((one) => others.some((other) => !seesAlive(one, other)));
     if (missing) throw new Error(`${missing.number} does not see all that are left`);
   }
 
-  #rotate(servers: readonly SimulatedMachine[], present: readonly SimulatedMachine[]): void {
+  #rotate(servers: readonly SimulatedNode[], present: readonly SimulatedNode[]): void {
     if (this.#options.rotates === false) return this.#runFor(QUIET_MS);
     this.#rotations += 1;
     const before = Math.max(...present.map(newestOf));
     const startedAt = this.#now;
     for (const server of servers) this.#step(server, { kind: "rotate-ring-key" });
     this.#runUntil("all running nodes have rotated", () =>
-      present.every((machine) => sealingOf(machine) > before && this.#hasNewest(machine)),
+      present.every((node) => sealingOf(node) > before && this.#hasNewest(node)),
     );
     this.#longestMs = Math.max(this.#longestMs, this.#now - startedAt);
   }
 
   /** Whether the node encrypts with the newest key that any server knows. */
-  #hasNewest(machine: SimulatedMachine): boolean {
+  #hasNewest(node: SimulatedNode): boolean {
     const newest = Math.max(...this.#servers().map((server) => server.protocol?.status.ringKey?.newest ?? 0));
-    return sealingOf(machine) === newest;
+    return sealingOf(node) === newest;
   }
 
-  #servers(): readonly SimulatedMachine[] {
-    return this.#machines.filter(({ protocol }) => protocol?.authoritySeed !== undefined);
+  #servers(): readonly SimulatedNode[] {
+    return this.#nodes.filter(({ protocol }) => protocol?.authoritySeed !== undefined);
   }
 
-  #anyWorker(): SimulatedMachine {
-    const workers = this.#machines.filter(({ protocol }) => protocol?.authoritySeed === undefined);
-    return workers[randomInteger(this.#rng, workers.length)] as SimulatedMachine;
+  #anyWorker(): SimulatedNode {
+    const workers = this.#nodes.filter(({ protocol }) => protocol?.authoritySeed === undefined);
+    return workers[randomInteger(this.#rng, workers.length)] as SimulatedNode;
   }
 
-  #seesAll(machine: SimulatedMachine): boolean {
-    return this.#machines.every((other) => seesAlive(machine, other));
+  #seesAll(node: SimulatedNode): boolean {
+    return this.#nodes.every((other) => seesAlive(node, other));
   }
 
-  #cut(one: SimulatedMachine, other: SimulatedMachine, how: "cut" | "restore"): void {
+  #cut(one: SimulatedNode, other: SimulatedNode, how: "cut" | "restore"): void {
     this.#network[how](one.number, other.number);
     this.#network[how](other.number, one.number);
   }
 
-  #start(machine: SimulatedMachine): void {
-    machine.start(this.#now);
-    this.#step(machine, { kind: "wake" });
+  #start(node: SimulatedNode): void {
+    node.start(this.#now);
+    this.#step(node, { kind: "wake" });
   }
 
-  #step(machine: SimulatedMachine, input: NodeProtocolInput): void {
-    for (const effect of machine.step(input, this.#now)) this.#apply(machine, effect);
-    if (!machine.protocol) return;
-    const at = Math.max(this.#now, machine.protocol.wakeAt);
-    const scheduled = this.#wakes.get(machine.number);
+  #step(node: SimulatedNode, input: NodeProtocolInput): void {
+    for (const effect of node.step(input, this.#now)) this.#apply(node, effect);
+    if (!node.protocol) return;
+    const at = Math.max(this.#now, node.protocol.wakeAt);
+    const scheduled = this.#wakes.get(node.number);
     if (scheduled !== undefined && scheduled > this.#now && scheduled <= at) return;
-    this.#wakes.set(machine.number, at);
+    this.#wakes.set(node.number, at);
     this.#queue.put(at, () => {
-      if (this.#wakes.get(machine.number) === at) this.#step(machine, { kind: "wake" });
+      if (this.#wakes.get(node.number) === at) this.#step(node, { kind: "wake" });
     });
   }
 
-  #apply(machine: SimulatedMachine, effect: NodeProtocolEffect): void {
-    if (effect.kind === "persist") machine.disk = effect.state;
-    else if (effect.kind === "send") this.#send(machine, effect, ({ address }) => address === effect.to);
-    else if (effect.kind === "multicast") this.#send(machine, effect, (to) => to !== machine);
+  #apply(node: SimulatedNode, effect: NodeProtocolEffect): void {
+    if (effect.kind === "persist") node.disk = effect.state;
+    else if (effect.kind === "send") this.#send(node, effect, ({ address }) => address === effect.to);
+    else if (effect.kind === "multicast") this.#send(node, effect, (to) => to !== node);
     else if (effect.kind === "member-changed" && this.#isWatched) {
       const { nodeId, status } = effect.member;
-      if (this.#excused.has(nodeId) || this.#excused.has(machine.nodeId)) return;
+      if (this.#excused.has(nodeId) || this.#excused.has(node.nodeId)) return;
       if (status === "suspect" && effect.previous === "alive") this.#suspicions += 1;
       if (status === "failed") this.#falseDeaths += 1;
     }
   }
 
-  #send(from: SimulatedMachine, message: Packet, isRecipient: (to: SimulatedMachine) => boolean): void {
+  #send(from: SimulatedNode, message: Packet, isRecipient: (to: SimulatedNode) => boolean): void {
     const { bytes, byStream } = message;
     this.#eavesdropper?.overhear(from, bytes);
-    for (const to of this.#machines.filter(isRecipient)) {
+    for (const to of this.#nodes.filter(isRecipient)) {
       this.#network.transmit(from.number, to.number, message, (delayMs) =>
         this.#queue.put(this.#now + delayMs, () =>
           this.#step(to, { kind: "datagram", from: from.address, bytes, byStream }),
@@ -262,16 +261,16 @@ function conditions(loss: number): Conditions {
   return { loss, duplication: 0.02, delayMs: [0.2, 40] };
 }
 
-function seesAlive({ protocol }: SimulatedMachine, other: SimulatedMachine): boolean {
+function seesAlive({ protocol }: SimulatedNode, other: SimulatedNode): boolean {
   return (
     protocol?.members().some(({ nodeId, status }) => nodeId === other.nodeId && status === "alive") ?? false
   );
 }
 
-function sealingOf({ protocol }: SimulatedMachine): number {
+function sealingOf({ protocol }: SimulatedNode): number {
   return protocol?.status.ringKey?.sealing ?? 0;
 }
 
-function newestOf({ protocol }: SimulatedMachine): number {
+function newestOf({ protocol }: SimulatedNode): number {
   return protocol?.status.ringKey?.newest ?? 0;
 }

@@ -3,16 +3,16 @@ import type { NodeId } from "@cluster-os/identity";
 import { invariant, randomInteger, utf8, type Rng } from "@cluster-os/std";
 import type { Fleet } from "./fleet.ts";
 import { InvariantViolation } from "./invariants.ts";
-import type { MachineRunner, SimulatedMachine } from "./simulated-machine.ts";
+import type { NodeRunner, SimulatedNode } from "./simulated-node.ts";
 import type { Timeline } from "./timeline.ts";
 
 export interface AppHost {
   readonly rng: Rng;
   readonly timeline: Timeline;
   readonly fleet: Fleet;
-  readonly runner: MachineRunner;
+  readonly runner: NodeRunner;
   /** Whether the node can commit an API write. */
-  readonly canDecide: (machine: SimulatedMachine) => boolean;
+  readonly canDecide: (node: SimulatedNode) => boolean;
   readonly planIndex: typeof planIndex;
 }
 
@@ -34,13 +34,13 @@ export class SimulatedApp {
   }
 
   /** Handles a join request on a server. Other servers may be handling requests concurrently. */
-  admit(server: SimulatedMachine, nodeId: NodeId): void {
+  admit(server: SimulatedNode, nodeId: NodeId): void {
     const { planIndex, runner } = this.#host;
     const admitUnder = (index: number): void => runner.step(server, { kind: "admit", nodeId, index });
     this.#callApi(server, (taken) => {
       const admitted = server.protocol?.roster?.entries() ?? [];
       const plan = planIndex({ nodeId, maxIndex: MAX_INDEX, taken, admitted });
-      invariant(plan.kind !== "none-left", "there are more indexes than machines");
+      invariant(plan.kind !== "none-left", "there are more indexes than nodes");
       const { kind, index } = plan;
       if (kind === "given") return admitUnder(index);
       this.#callApi(server, () => {
@@ -65,7 +65,7 @@ export class SimulatedApp {
   /** Sends a message between two random nodes. It must be delivered at most once. */
   sendMessage(): void {
     const { rng, fleet, runner } = this.#host;
-    const [from, to] = [0, 1].map(() => fleet.all[randomInteger(rng, fleet.all.length)] as SimulatedMachine);
+    const [from, to] = [0, 1].map(() => fleet.all[randomInteger(rng, fleet.all.length)] as SimulatedNode);
     if (!from || !to || from === to) return;
     this.#sent += 1;
     const body = utf8(String(this.#sent));
@@ -73,16 +73,16 @@ export class SimulatedApp {
   }
 
   /** Checks that a delivered message is not a duplicate. */
-  receive(machine: SimulatedMachine, topic: string, body: Uint8Array): void {
+  receive(node: SimulatedNode, topic: string, body: Uint8Array): void {
     if (topic !== TOPIC) return;
-    const delivery = `${machine.number}.${machine.starts} ${Buffer.from(body).toString("latin1")}`;
+    const delivery = `${node.number}.${node.starts} ${Buffer.from(body).toString("latin1")}`;
     if (this.#received.has(delivery))
-      throw new InvariantViolation(`${machine.number} acts twice on one message that was sent once`);
+      throw new InvariantViolation(`${node.number} acts twice on one message that was sent once`);
     this.#received.add(delivery);
   }
 
   /** Runs an API call after a delay. The call is dropped if the server has no quorum. */
-  #callApi(server: SimulatedMachine, action: (taken: Map<number, NodeId>) => void): void {
+  #callApi(server: SimulatedNode, action: (taken: Map<number, NodeId>) => void): void {
     const { timeline, rng, canDecide } = this.#host;
     const [shortest, longest] = API_LATENCY_MS;
     const { starts } = server;
@@ -91,7 +91,7 @@ export class SimulatedApp {
     });
   }
 
-  #indexesOf({ clusterId = "" }: SimulatedMachine): Map<number, NodeId> {
+  #indexesOf({ clusterId = "" }: SimulatedNode): Map<number, NodeId> {
     const indexes = this.#indexes.get(clusterId) ?? new Map<number, NodeId>();
     this.#indexes.set(clusterId, indexes);
     return indexes;

@@ -12,11 +12,11 @@ export interface KubernetesHost {
   /** Whether a node wipes its state from a bootstrap epoch other than the current one. */
   readonly wipesStale: boolean;
   /** Runs the callback after `ms`, unless the node has gone down by then. */
-  readonly after: (machine: number, ms: number, action: () => void) => void;
+  readonly after: (node: number, ms: number, action: () => void) => void;
   readonly numberOf: (nodeId: NodeId) => number;
   /** Whether both nodes are up and reach each other over the mesh. */
   readonly isConnected: (one: number, other: number) => boolean;
-  readonly joined: (machine: number, epoch: number) => void;
+  readonly joined: (node: number, epoch: number) => void;
 }
 
 const INIT_MS = [4_000, 15_000] as const;
@@ -38,14 +38,14 @@ export class SimulatedKubernetes {
     this.#host = host;
   }
 
-  isVoter(machine: number, epoch: number): boolean {
-    const installed = this.#installed.get(machine);
+  isVoter(node: number, epoch: number): boolean {
+    const installed = this.#installed.get(node);
     return installed?.epoch === epoch && installed.isVoter;
   }
 
   /** Whether the node has state from another bootstrap epoch. */
-  isStale(machine: number, epoch: number): boolean {
-    const installed = this.#installed.get(machine);
+  isStale(node: number, epoch: number): boolean {
+    const installed = this.#installed.get(node);
     return installed !== undefined && installed.epoch !== epoch;
   }
 
@@ -53,56 +53,55 @@ export class SimulatedKubernetes {
    * Makes the node initialize or join `epoch`. `initialiser` is undefined if the epoch is already
    * established.
    */
-  follow(machine: number, epoch: number, initialiser: NodeId | undefined): void {
-    const task = (this.#tasks.get(machine) ?? 0) + 1;
-    this.#tasks.set(machine, task);
-    if (this.isStale(machine, epoch)) {
+  follow(node: number, epoch: number, initialiser: NodeId | undefined): void {
+    const task = (this.#tasks.get(node) ?? 0) + 1;
+    this.#tasks.set(node, task);
+    if (this.isStale(node, epoch)) {
       // The mutant that does not wipe keeps its stale state.
-      if (!this.#host.wipesStale && this.#installed.get(machine)?.isVoter) return;
-      this.#installed.delete(machine);
+      if (!this.#host.wipesStale && this.#installed.get(node)?.isVoter) return;
+      this.#installed.delete(node);
     }
-    if (this.isVoter(machine, epoch)) return this.#host.joined(machine, epoch);
-    const isCurrent = (): boolean => this.#tasks.get(machine) === task;
+    if (this.isVoter(node, epoch)) return this.#host.joined(node, epoch);
+    const isCurrent = (): boolean => this.#tasks.get(node) === task;
     const first = initialiser && this.#host.numberOf(initialiser);
-    if (first === machine) this.#initialize(machine, epoch, isCurrent);
-    else this.#join(machine, epoch, first, isCurrent);
+    if (first === node) this.#initialize(node, epoch, isCurrent);
+    else this.#join(node, epoch, first, isCurrent);
   }
 
   /** Handles a crash. Incomplete work is discarded. */
-  drop(machine: number): void {
-    this.#tasks.set(machine, (this.#tasks.get(machine) ?? 0) + 1);
-    if (!this.#installed.get(machine)?.isVoter) this.#installed.delete(machine);
+  drop(node: number): void {
+    this.#tasks.set(node, (this.#tasks.get(node) ?? 0) + 1);
+    if (!this.#installed.get(node)?.isVoter) this.#installed.delete(node);
   }
 
-  #initialize(machine: number, epoch: number, isCurrent: () => boolean): void {
-    this.#host.after(machine, this.#between(INIT_MS), () => {
-      if (isCurrent()) this.#finish(machine, epoch);
+  #initialize(node: number, epoch: number, isCurrent: () => boolean): void {
+    this.#host.after(node, this.#between(INIT_MS), () => {
+      if (isCurrent()) this.#finish(node, epoch);
     });
   }
 
-  #join(machine: number, epoch: number, first: number | undefined, isCurrent: () => boolean): void {
+  #join(node: number, epoch: number, first: number | undefined, isCurrent: () => boolean): void {
     const again = (): void => {
-      if (isCurrent()) this.#join(machine, epoch, first, isCurrent);
+      if (isCurrent()) this.#join(node, epoch, first, isCurrent);
     };
-    const helper = this.#helper(machine, epoch, first);
-    if (helper === undefined) return this.#host.after(machine, RETRY_MS, again);
-    this.#host.after(machine, this.#between(JOIN_MS), () => {
+    const helper = this.#helper(node, epoch, first);
+    if (helper === undefined) return this.#host.after(node, RETRY_MS, again);
+    this.#host.after(node, this.#between(JOIN_MS), () => {
       if (!isCurrent()) return;
-      if (this.isVoter(helper, epoch) && this.#host.isConnected(machine, helper))
-        this.#finish(machine, epoch);
-      else this.#host.after(machine, RETRY_MS, again);
+      if (this.isVoter(helper, epoch) && this.#host.isConnected(node, helper)) this.#finish(node, epoch);
+      else this.#host.after(node, RETRY_MS, again);
     });
   }
 
   /** Returns a reachable voter of the epoch. */
-  #helper(machine: number, epoch: number, first: number | undefined): number | undefined {
+  #helper(node: number, epoch: number, first: number | undefined): number | undefined {
     const voters = first === undefined ? [...this.#installed.keys()] : [first];
-    return voters.find((voter) => this.isVoter(voter, epoch) && this.#host.isConnected(machine, voter));
+    return voters.find((voter) => this.isVoter(voter, epoch) && this.#host.isConnected(node, voter));
   }
 
-  #finish(machine: number, epoch: number): void {
-    this.#installed.set(machine, { epoch, isVoter: true });
-    this.#host.joined(machine, epoch);
+  #finish(node: number, epoch: number): void {
+    this.#installed.set(node, { epoch, isVoter: true });
+    this.#host.joined(node, epoch);
   }
 
   #between([shortest, longest]: readonly [number, number]): number {

@@ -14,7 +14,7 @@ import { installFastCrypto } from "./quick-crypto.ts";
 import { Revocations } from "./revocations.ts";
 import { Runner, type RunnerHost } from "./runner.ts";
 import { SimulatedApp } from "./simulated-app.ts";
-import { SimulatedMachine, type MachineRunner } from "./simulated-machine.ts";
+import { SimulatedNode, type NodeRunner } from "./simulated-node.ts";
 import { SimulatedKubernetes } from "./simulated-kubernetes.ts";
 import { Timeline } from "./timeline.ts";
 import { Trace } from "./trace.ts";
@@ -39,7 +39,7 @@ class Simulation {
   readonly #timeline = new Timeline();
   readonly #trace = new Trace();
   readonly #fleet = new Fleet();
-  readonly #runner: MachineRunner;
+  readonly #runner: NodeRunner;
   readonly #network: SimulatedNetwork;
   readonly #kubernetes: SimulatedKubernetes;
   readonly #clusters: Clusters;
@@ -83,21 +83,21 @@ class Simulation {
       const { seed, machines } = this.#options;
       const events = this.#trace.lines.join("\n  ");
       throw new SimulationError(
-        `seed ${seed} with ${machines} machines, at ${Math.round(this.#timeline.now)} ms: ${describeError(cause)}\n  ${events}`,
+        `seed ${seed} with ${machines} nodes, at ${Math.round(this.#timeline.now)} ms: ${describeError(cause)}\n  ${events}`,
         { cause },
       );
     }
   }
 
-  #makeRunner(): MachineRunner {
-    const host: RunnerHost<SimulatedMachine, NodeProtocolEffect> = {
+  #makeRunner(): NodeRunner {
+    const host: RunnerHost<SimulatedNode, NodeProtocolEffect> = {
       timeline: this.#timeline,
       rng: this.#rng,
-      apply: (machine, effect) => this.#effects.apply(machine, effect),
-      started: (machine) => this.#note(machine.number, "starts"),
-      crashed: (machine) => {
-        this.#note(machine.number, "crashes");
-        this.#kubernetes.drop(machine.number);
+      apply: (node, effect) => this.#effects.apply(node, effect),
+      started: (node) => this.#note(node.number, "starts"),
+      crashed: (node) => {
+        this.#note(node.number, "crashes");
+        this.#kubernetes.drop(node.number);
       },
     };
     return new Runner(host, { kind: "wake" });
@@ -116,10 +116,10 @@ class Simulation {
     return new SimulatedKubernetes({
       rng: this.#rng,
       wipesStale: this.#options.wipesStale ?? true,
-      after: (machine, ms, action) => this.#afterOn(machine, ms, action),
+      after: (node, ms, action) => this.#afterOn(node, ms, action),
       numberOf: (nodeId) => this.#fleet.find(nodeId).number,
       isConnected: (one, other) => this.#isConnected(one, other),
-      joined: (machine, epoch) => this.#afterOn(machine, 0, () => this.#effects.joined(machine, epoch)),
+      joined: (node, epoch) => this.#afterOn(node, 0, () => this.#effects.joined(node, epoch)),
     });
   }
 
@@ -129,7 +129,7 @@ class Simulation {
       timeline: this.#timeline,
       fleet: this.#fleet,
       runner: this.#runner,
-      canDecide: (machine) => this.#canDecide(machine),
+      canDecide: (node) => this.#canDecide(node),
       planIndex: this.#options.planIndex ?? planIndex,
     });
   }
@@ -141,20 +141,20 @@ class Simulation {
       runner: this.#runner,
       now: () => this.#timeline.now,
       disturbedUntil: () => this.#faults.disturbedUntil,
-      serversOf: (machine) => this.#serversOf(machine),
-      reachableVoters: (machine) => this.#reachableVoters(machine),
-      canDecide: (machine) => this.#canDecide(machine),
+      serversOf: (node) => this.#serversOf(node),
+      reachableVoters: (node) => this.#reachableVoters(node),
+      canDecide: (node) => this.#canDecide(node),
       note: (what) => this.#note(undefined, what),
     });
   }
 
-  #establishedOf({ clusterId }: SimulatedMachine): EstablishedPayload | undefined {
+  #establishedOf({ clusterId }: SimulatedNode): EstablishedPayload | undefined {
     return clusterId === undefined ? undefined : this.#clusters.of(clusterId).established;
   }
 
   /** Returns the servers of the node's cluster, except revoked ones. */
-  #serversOf(machine: SimulatedMachine): readonly SimulatedMachine[] {
-    const servers = this.#establishedOf(machine)?.servers ?? [];
+  #serversOf(node: SimulatedNode): readonly SimulatedNode[] {
+    const servers = this.#establishedOf(node)?.servers ?? [];
     return servers
       .filter((nodeId) => !this.#revocations.has(nodeId))
       .map((nodeId) => this.#fleet.find(nodeId));
@@ -163,17 +163,17 @@ class Simulation {
   /**
    * Returns those servers that are voters and reachable from the node, possibly including the node itself.
    */
-  #reachableVoters(machine: SimulatedMachine): readonly SimulatedMachine[] {
-    const epoch = this.#establishedOf(machine)?.epoch ?? 0;
-    return this.#serversOf(machine)
+  #reachableVoters(node: SimulatedNode): readonly SimulatedNode[] {
+    const epoch = this.#establishedOf(node)?.epoch ?? 0;
+    return this.#serversOf(node)
       .filter(({ number }) => this.#kubernetes.isVoter(number, epoch))
-      .filter((server) => server === machine || this.#isConnected(server.number, machine.number));
+      .filter((server) => server === node || this.#isConnected(server.number, node.number));
   }
 
   /** Whether the node can commit an API write: it is a server and reaches a majority of the servers. */
-  #canDecide(machine: SimulatedMachine): boolean {
-    const near = this.#reachableVoters(machine);
-    return near.includes(machine) && near.length * 2 > this.#serversOf(machine).length;
+  #canDecide(node: SimulatedNode): boolean {
+    const near = this.#reachableVoters(node);
+    return near.includes(node) && near.length * 2 > this.#serversOf(node).length;
   }
 
   #makeFaults(plan: FaultPlan): FaultInjector {
@@ -184,7 +184,7 @@ class Simulation {
       runner: this.#runner,
       isRevoked: (nodeId) => this.#revocations.has(nodeId),
       disturbUntil: (end) => this.#recovery.disturbUntil(end),
-      note: (what, machine) => this.#note(machine, what),
+      note: (what, node) => this.#note(node, what),
     });
   }
 
@@ -201,7 +201,7 @@ class Simulation {
       faults: this.#faults,
       revocations: this.#revocations,
       persistLateMs: this.#options.persistLateMs ?? 0,
-      note: (machine, what) => this.#note(machine.number, what),
+      note: (node, what) => this.#note(node.number, what),
     });
   }
 
@@ -228,10 +228,10 @@ class Simulation {
   #boot(at: Instant): void {
     const number = this.#fleet.all.length + 1;
     const seeds = this.#setting.isFiltered ? SEED_NODES : [];
-    const machine = new SimulatedMachine({ ...this.#options, number, expect: this.#expect, seeds });
-    this.#fleet.add(machine);
+    const node = new SimulatedNode({ ...this.#options, number, expect: this.#expect, seeds });
+    this.#fleet.add(node);
     this.#recovery.disturbUntil(at);
-    this.#timeline.at(at, () => this.#runner.start(machine));
+    this.#timeline.at(at, () => this.#runner.start(node));
   }
 
   #isConnected(one: number, other: number): boolean {
@@ -244,14 +244,14 @@ class Simulation {
 
   /** Runs a callback later, unless the node has gone down in between. */
   #afterOn(number: number, ms: number, action: () => void): void {
-    const machine = this.#fleet.get(number);
-    const { starts } = machine;
+    const node = this.#fleet.get(number);
+    const { starts } = node;
     this.#timeline.after(ms, () => {
-      if (machine.isUp && machine.starts === starts) action();
+      if (node.isUp && node.starts === starts) action();
     });
   }
 
-  #note(machine: number | undefined, what: string): void {
-    this.#trace.note(this.#timeline.now, machine, what);
+  #note(node: number | undefined, what: string): void {
+    this.#trace.note(this.#timeline.now, node, what);
   }
 }

@@ -7,11 +7,11 @@ const LENGTH = 60;
 export class Trace {
   #lines: string[] = [];
 
-  /** `machine` is the node's number, or undefined for a global event. */
-  note(now: Instant, machine: number | undefined, what: string): void {
+  /** `node` is the node's number, or undefined for a global event. */
+  note(now: Instant, node: number | undefined, what: string): void {
     if (this.#lines.length >= 2 * LENGTH) this.#lines = this.#lines.slice(-LENGTH);
-    const who = machine === undefined ? "    " : String(machine).padStart(4);
-    this.#lines.push(`${String(Math.round(now)).padStart(7)} ms ${who}  ${what}`);
+    const label = node === undefined ? "    " : String(node).padStart(4);
+    this.#lines.push(`${String(Math.round(now)).padStart(7)} ms ${label}  ${what}`);
   }
 
   get lines(): readonly string[] {

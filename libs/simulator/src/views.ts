@@ -2,7 +2,7 @@ import type { NodeId } from "@cluster-os/identity";
 import type { Member } from "@cluster-os/membership";
 import { InvariantViolation } from "./invariants.ts";
 import type { Revocations } from "./revocations.ts";
-import type { SimulatedMachine } from "./simulated-machine.ts";
+import type { SimulatedNode } from "./simulated-node.ts";
 
 interface View {
   /** The node's start count when this view was created. */
@@ -14,7 +14,7 @@ interface View {
 export interface ViewsHost {
   /** Whether a recent fault could explain a node being declared failed now. */
   readonly isDisturbed: () => boolean;
-  readonly find: (nodeId: NodeId) => SimulatedMachine;
+  readonly find: (nodeId: NodeId) => SimulatedNode;
   readonly revocations: () => Pick<Revocations, "has" | "isOut">;
 }
 
@@ -28,13 +28,13 @@ export class Views {
     this.#host = host;
   }
 
-  note(observer: SimulatedMachine, { nodeId, status, incarnation }: Member): void {
+  note(observer: SimulatedNode, { nodeId, status, incarnation }: Member): void {
     const view = this.#of(observer);
     const { number: subject, isUp } = this.#host.find(nodeId);
-    const held = view.incarnations.get(nodeId) ?? -1;
-    if (incarnation < held)
+    const known = view.incarnations.get(nodeId) ?? -1;
+    if (incarnation < known)
       throw new InvariantViolation(
-        `incarnation of ${subject} goes back from ${held} to ${incarnation} on ${observer.number}`,
+        `incarnation of ${subject} goes back from ${known} to ${incarnation} on ${observer.number}`,
       );
     view.incarnations.set(nodeId, incarnation);
     const revocations = this.#host.revocations();
@@ -59,7 +59,7 @@ export class Views {
    * Checks that all `others` know that the node is dead, and that at least half suspected it first. A
    * suspicion must spread, or it could never be refuted.
    */
-  requireDeathKnown(victim: SimulatedMachine, others: readonly SimulatedMachine[]): void {
+  requireDeathKnown(victim: SimulatedNode, others: readonly SimulatedNode[]): void {
     const late = others.find((other) => this.alive(other).has(victim.nodeId));
     if (late)
       throw new InvariantViolation(`${late.number} does not know in time that ${victim.number} is dead`);
@@ -71,11 +71,11 @@ export class Views {
   }
 
   /** Returns the other members that the node sees as alive. A restart clears the view. */
-  alive(observer: SimulatedMachine): ReadonlySet<NodeId> {
+  alive(observer: SimulatedNode): ReadonlySet<NodeId> {
     return this.#of(observer).alive;
   }
 
-  #of(observer: SimulatedMachine): View {
+  #of(observer: SimulatedNode): View {
     const known = this.#views.get(observer.number);
     if (known?.starts === observer.starts) return known;
     const view: View = { starts: observer.starts, alive: new Set(), incarnations: new Map() };

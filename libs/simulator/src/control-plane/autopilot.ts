@@ -2,7 +2,7 @@ import { AutopilotWatch, DEFAULT_AUTOPILOT_POLICY, type AutopilotSnapshot } from
 import type { NodeId } from "@cluster-os/identity";
 import { randomInteger, type Instant, type Rng } from "@cluster-os/std";
 import type { Journal } from "./journal.ts";
-import type { ModelMachine, ModelRules } from "./model.ts";
+import type { ModelNode, ModelRules } from "./model.ts";
 import type { World } from "./world.ts";
 
 const POLICY = { ...DEFAULT_AUTOPILOT_POLICY, graceMs: 60_000, joinPatienceMs: 120_000 };
@@ -25,22 +25,22 @@ export class SimulatedAutopilot {
   readonly #world: World;
   readonly #rules: ModelRules;
   readonly #journal: Journal;
-  readonly #watches: ReadonlyMap<ModelMachine, AutopilotWatch>;
-  readonly #frozen = new Map<ModelMachine, LateRemoval>();
+  readonly #watches: ReadonlyMap<ModelNode, AutopilotWatch>;
+  readonly #frozen = new Map<ModelNode, LateRemoval>();
   /** A separate generator, so that freezes do not affect runs that have no removals. */
   readonly #rng: Rng;
-  #leader: ModelMachine | undefined;
+  #leader: ModelNode | undefined;
 
   constructor(world: World, rules: ModelRules, journal: Journal, rng: Rng) {
     this.#world = world;
     this.#rules = rules;
     this.#journal = journal;
     this.#rng = rng;
-    this.#watches = new Map(world.machines.map((one) => [one, new AutopilotWatch(STALE_AFTER_MS)]));
+    this.#watches = new Map(world.nodes.map((one) => [one, new AutopilotWatch(STALE_AFTER_MS)]));
   }
 
   /** Runs one iteration on one server. */
-  round(one: ModelMachine): void {
+  round(one: ModelNode): void {
     const { etcd, now } = this.#world;
     const late = this.#frozen.get(one);
     if (late) return this.#thaw(one, late);
@@ -65,7 +65,7 @@ export class SimulatedAutopilot {
    * Resumes a frozen daemon. Its node and etcd member kept running, and another server may have led
    * meanwhile.
    */
-  #thaw(one: ModelMachine, { nodeId, memberId, at }: LateRemoval): void {
+  #thaw(one: ModelNode, { nodeId, memberId, at }: LateRemoval): void {
     const { etcd, now } = this.#world;
     if (now < at || !this.#world.isServed(one)) return;
     this.#frozen.delete(one);
@@ -76,10 +76,10 @@ export class SimulatedAutopilot {
     if (isBack) this.#journal.violations.push(`removed a member that had come back: ${this.#journal.show()}`);
   }
 
-  #snapshot(one: ModelMachine): AutopilotSnapshot {
+  #snapshot(one: ModelNode): AutopilotSnapshot {
     const world = this.#world;
     return {
-      nodes: world.machines.map((other) => {
+      nodes: world.nodes.map((other) => {
         const isFailed = world.isFailed(one, other);
         return {
           nodeId: other.nodeId,
@@ -100,17 +100,17 @@ export class SimulatedAutopilot {
     };
   }
 
-  #holdsLease(one: ModelMachine): boolean {
+  #holdsLease(one: ModelNode): boolean {
     const { etcd } = this.#world;
     const leader = this.#leader;
     // Only a running server with a working API renews the Lease. A demoted node stops renewing it.
-    const isHeld =
+    const isBlocked =
       leader !== undefined &&
       !this.#frozen.has(leader) &&
       etcd.voters.includes(leader.nodeId) &&
       this.#world.isUp(leader) &&
       this.#world.isServed(leader);
-    if (!isHeld) this.#leader = one;
+    if (!isBlocked) this.#leader = one;
     return this.#leader === one;
   }
 }

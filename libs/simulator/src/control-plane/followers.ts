@@ -1,6 +1,6 @@
 import { randomInteger } from "@cluster-os/std";
 import type { Journal } from "./journal.ts";
-import type { ModelMachine, ModelRules } from "./model.ts";
+import type { ModelNode, ModelRules } from "./model.ts";
 import type { World } from "./world.ts";
 
 const SECOND = 1_000;
@@ -16,7 +16,7 @@ export class Followers {
   readonly #world: World;
   readonly #rules: ModelRules;
   readonly #journal: Journal;
-  #lock: { readonly holder: ModelMachine; readonly until: number } | undefined;
+  #lock: { readonly holder: ModelNode; readonly until: number } | undefined;
 
   constructor(world: World, rules: ModelRules, journal: Journal) {
     this.#world = world;
@@ -24,7 +24,7 @@ export class Followers {
     this.#journal = journal;
   }
 
-  follow(one: ModelMachine): void {
+  follow(one: ModelNode): void {
     const shouldBeServer = one.servers.includes(one.nodeId);
     if (one.joining !== "no") return this.#continueJoin(one);
     const helper = this.#helper(one);
@@ -34,12 +34,12 @@ export class Followers {
   }
 
   /** Returns another usable server that has the same roles epoch. */
-  #helper(one: ModelMachine): ModelMachine | undefined {
-    return this.#world.machines.find((other) => other.epoch === one.epoch && this.#helps(one, other));
+  #helper(one: ModelNode): ModelNode | undefined {
+    return this.#world.nodes.find((other) => other.epoch === one.epoch && this.#helps(one, other));
   }
 
   /** Whether `other` is a reachable server whose etcd member is a voter and has a quorum. */
-  #helps(one: ModelMachine, other: ModelMachine): boolean {
+  #helps(one: ModelNode, other: ModelNode): boolean {
     const world = this.#world;
     return (
       other !== one &&
@@ -50,7 +50,7 @@ export class Followers {
     );
   }
 
-  #requestJoin(one: ModelMachine, helper: ModelMachine): void {
+  #requestJoin(one: ModelNode, helper: ModelNode): void {
     const { etcd, now, rng } = this.#world;
     if (!this.#takeLock(one)) return;
     const unhealthy = etcd.voters.filter(
@@ -66,12 +66,12 @@ export class Followers {
     one.stepAt = now + SECOND * (1 + randomInteger(rng, 10));
   }
 
-  #continueJoin(one: ModelMachine): void {
+  #continueJoin(one: ModelNode): void {
     if (one.joining === "unrecorded") return this.#wipe(one);
     const world = this.#world;
     const { etcd, rng } = world;
     if (world.now < one.stepAt) return;
-    const helper = world.machines.find((other) => this.#helps(one, other));
+    const helper = world.nodes.find((other) => this.#helps(one, other));
     const isHealthy =
       helper && etcd.voters.every((nodeId) => nodeId === one.nodeId || world.responds(helper, nodeId));
     if (!helper || (this.#rules.joinIsChecked && !isHealthy)) return this.#abortJoin(one);
@@ -98,7 +98,7 @@ export class Followers {
   }
 
   /** Resets a node whose join failed after its promotion, as the real driver does. */
-  #wipe(one: ModelMachine): void {
+  #wipe(one: ModelNode): void {
     const { etcd, now } = this.#world;
     if (now < one.stepAt) return;
     const { voteIsGivenBack, wipeIsChecked } = this.#rules;
@@ -111,7 +111,7 @@ export class Followers {
   }
 
   /** Aborts a join. Like the real driver, it removes the node's learner if etcd is reachable. */
-  #abortJoin(one: ModelMachine): void {
+  #abortJoin(one: ModelNode): void {
     const { etcd } = this.#world;
     one.joining = "no";
     const own = etcd.members.find(({ nodeId }) => nodeId === one.nodeId);
@@ -119,7 +119,7 @@ export class Followers {
       this.#journal.change("withdraw a learner", () => etcd.remove(one.nodeId));
   }
 
-  #stepDown(one: ModelMachine, helper: ModelMachine): void {
+  #stepDown(one: ModelNode, helper: ModelNode): void {
     const { etcd } = this.#world;
     const others = etcd.voters.filter((nodeId) => nodeId !== one.nodeId);
     const areHealthy = others.length > 0 && others.every((nodeId) => this.#world.responds(helper, nodeId));
@@ -133,7 +133,7 @@ export class Followers {
   }
 
   /** Tries to take the lock on etcd membership changes. */
-  #takeLock(one: ModelMachine): boolean {
+  #takeLock(one: ModelNode): boolean {
     const { now } = this.#world;
     if (this.#lock && this.#lock.holder !== one && now < this.#lock.until) return false;
     this.#lock = { holder: one, until: now + LOCK_MS };

@@ -22,7 +22,7 @@ export interface MemberChange {
 }
 
 /** A node's state, including the faults injected into it. */
-export interface ModelMachine {
+export interface ModelNode {
   readonly nodeId: NodeId;
   readonly rank: number;
   isOn: boolean;

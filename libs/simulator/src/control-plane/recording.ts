@@ -1,4 +1,4 @@
-import type { MemberChange, ModelMachine } from "./model.ts";
+import type { MemberChange, ModelNode } from "./model.ts";
 import type { World } from "./world.ts";
 
 /** The state of a node at one moment, as far as it affects etcd. */
@@ -45,15 +45,15 @@ export class Recording {
       rank: world.find(nodeId).rank,
       isLearner,
     }));
-    const machines = world.machines.map((one) => recorded(world, one));
-    const seen = JSON.stringify([members, machines]);
+    const nodes = world.nodes.map((one) => recorded(world, one));
+    const seen = JSON.stringify([members, nodes]);
     if (seen === this.#seen && changes.length === 0) return;
     this.#seen = seen;
-    this.moments.push({ atS: world.now / 1_000, changes, members, machines });
+    this.moments.push({ atS: world.now / 1_000, changes, members, machines: nodes });
   }
 }
 
-function recorded(world: World, one: ModelMachine): RecordedMachine {
+function recorded(world: World, one: ModelNode): RecordedMachine {
   const isUp = world.isUp(one);
   const hasMember = world.hasMember(one);
   return {

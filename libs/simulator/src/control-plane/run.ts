@@ -1,7 +1,7 @@
 import { seededRng } from "@cluster-os/std";
 import { Followers } from "./followers.ts";
 import { Journal } from "./journal.ts";
-import { SAFE_MODEL, type ModelMachine, type ModelRules } from "./model.ts";
+import { SAFE_MODEL, type ModelNode, type ModelRules } from "./model.ts";
 import { SimulatedAutopilot } from "./autopilot.ts";
 import { Recording, type Moment } from "./recording.ts";
 import { World } from "./world.ts";
@@ -78,12 +78,12 @@ class AutopilotRun {
       this.#step();
     }
     if (violations.length === 0) violations.push(...this.#finalViolations());
-    const { machines, crashes } = world;
-    return { seed: this.#seed, machines: machines.length, violations, acts, crashes, trace };
+    const { nodes, crashes } = world;
+    return { seed: this.#seed, machines: nodes.length, violations, acts, crashes, trace };
   }
 
   #step(): void {
-    for (const one of this.#world.machines) {
+    for (const one of this.#world.nodes) {
       if (!this.#world.isUp(one)) continue;
       this.#receiveRoles(one);
       this.#followers.follow(one);
@@ -93,8 +93,8 @@ class AutopilotRun {
   }
 
   /** Models gossip: the node receives the newest roles record from any reachable node. */
-  #receiveRoles(one: ModelMachine): void {
-    for (const other of this.#world.machines) {
+  #receiveRoles(one: ModelNode): void {
+    for (const other of this.#world.nodes) {
       if (other.epoch > one.epoch && this.#world.reaches(one, other)) {
         one.epoch = other.epoch;
         one.servers = other.servers;
@@ -107,15 +107,15 @@ class AutopilotRun {
     const world = this.#world;
     const { etcd } = world;
     if (!world.hasQuorum) return ["no majority at the end"];
-    const candidates = world.machines.filter((one) => one.isOn && !one.isRetiring).length;
+    const candidates = world.nodes.filter((one) => one.isOn && !one.isRetiring).length;
     const dead = etcd.voters.filter((nodeId) => !world.find(nodeId).isOn);
     const live = etcd.voters.length - dead.length;
     const isDeadListed = dead.length > 0 && candidates > live;
     // Two exceptions: a dead member stays listed if it has no replacement, and a node with an unrecorded
     // promotion stays a voter if the quorum depends on it.
-    const isNeeded = (one: ModelMachine): boolean =>
+    const isNeeded = (one: ModelNode): boolean =>
       one.joining === "unrecorded" && !world.isMajorityWithout(one) && dead.length > 0;
-    const mismatched = world.machines.filter(
+    const mismatched = world.nodes.filter(
       (one) => one.isOn && (one.role === "server") !== etcd.voters.includes(one.nodeId) && !isNeeded(one),
     );
     return [

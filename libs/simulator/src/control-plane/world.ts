@@ -1,6 +1,6 @@
 import { nodeIdOf, type NodeId } from "@cluster-os/identity";
 import { randomInteger, seededRng, type Instant, type Rng } from "@cluster-os/std";
-import { ModelEtcd, type ModelMachine } from "./model.ts";
+import { ModelEtcd, type ModelNode } from "./model.ts";
 
 /** How long the members take to agree that a node has failed. */
 const GOSSIP_DELAY_MS = 6_000;
@@ -10,11 +10,11 @@ const HEALTH_INTERVAL_MS = 5_000;
 /** The nodes, their network, and the faults injected into both. */
 export class World {
   readonly rng: Rng;
-  readonly machines: readonly ModelMachine[];
+  readonly nodes: readonly ModelNode[];
   readonly etcd: ModelEtcd;
   now: Instant = 0;
   crashes = 0;
-  readonly #known: ReadonlyMap<NodeId, ModelMachine>;
+  readonly #known: ReadonlyMap<NodeId, ModelNode>;
   readonly #unreachableSince = new Map<string, Instant>();
   /** When each pair of etcd members was last disconnected, indexed by rank. */
   readonly #disconnectedAt: readonly Instant[][];
@@ -23,49 +23,49 @@ export class World {
     this.rng = seededRng(seed);
     const size = 1 + randomInteger(this.rng, 9);
     const count = size < 3 ? 1 : size < 7 ? 3 : 3 + 2 * randomInteger(this.rng, 2);
-    this.machines = Array.from({ length: size }, (_, at) => machine(at + 1, at < count));
-    this.#known = new Map(this.machines.map((one) => [one.nodeId, one]));
-    this.etcd = new ModelEtcd(this.machines.slice(0, count).map(({ nodeId }) => nodeId));
-    for (const one of this.machines) one.servers = this.etcd.servers;
-    this.#disconnectedAt = this.machines.map(() => this.machines.map(() => 0));
+    this.nodes = Array.from({ length: size }, (_, at) => node(at + 1, at < count));
+    this.#known = new Map(this.nodes.map((one) => [one.nodeId, one]));
+    this.etcd = new ModelEtcd(this.nodes.slice(0, count).map(({ nodeId }) => nodeId));
+    for (const one of this.nodes) one.servers = this.etcd.servers;
+    this.#disconnectedAt = this.nodes.map(() => this.nodes.map(() => 0));
   }
 
-  find(nodeId: NodeId): ModelMachine {
-    return this.#known.get(nodeId) as ModelMachine;
+  find(nodeId: NodeId): ModelNode {
+    return this.#known.get(nodeId) as ModelNode;
   }
 
-  isUp(one: ModelMachine): boolean {
+  isUp(one: ModelNode): boolean {
     return one.isOn && this.now >= one.stalledUntil;
   }
 
-  reaches(one: ModelMachine, other: ModelMachine): boolean {
+  reaches(one: ModelNode, other: ModelNode): boolean {
     return this.isUp(one) && this.isUp(other) && one.group === other.group;
   }
 
   /** Whether the node runs an etcd member. It may not know that the member has been removed. */
-  hasMember(one: ModelMachine): boolean {
+  hasMember(one: ModelNode): boolean {
     return one.role === "server" || ["copying", "unrecorded"].includes(one.joining);
   }
 
   /** Whether the etcd member on `nodeId` responds to the given node. */
-  responds(client: ModelMachine, nodeId: NodeId): boolean {
+  responds(client: ModelNode, nodeId: NodeId): boolean {
     const other = this.find(nodeId);
     return this.reaches(client, other) && this.hasMember(other);
   }
 
   /** Whether the node reaches a majority of the voters. */
-  isServed(client: ModelMachine): boolean {
+  isServed(client: ModelNode): boolean {
     return this.etcd.hasMajority((nodeId) => this.responds(client, nodeId));
   }
 
   /** Whether the node reaches a majority of the voters that would remain without it. */
-  isMajorityWithout(one: ModelMachine): boolean {
+  isMajorityWithout(one: ModelNode): boolean {
     const others = this.etcd.voters.filter((nodeId) => nodeId !== one.nodeId);
     return others.filter((nodeId) => this.responds(one, nodeId)).length * 2 > others.length;
   }
 
   /** Whether the node's etcd member accepts a new member, which needs a stable connection to all voters. */
-  mayAnnounce(server: ModelMachine): boolean {
+  mayAnnounce(server: ModelNode): boolean {
     const { etcd } = this;
     return etcd.voters.every((nodeId) => {
       const other = this.find(nodeId);
@@ -77,8 +77,8 @@ export class World {
 
   /** Records which members are connected. Call it once a second. */
   watchConnections(): void {
-    for (const one of this.machines) {
-      for (const other of this.machines) {
+    for (const one of this.nodes) {
+      for (const other of this.nodes) {
         const isConnected = this.hasMember(one) && this.responds(one, other.nodeId);
         if (!isConnected) this.#row(one)[other.rank - 1] = this.now;
       }
@@ -86,7 +86,7 @@ export class World {
   }
 
   /** Whether gossip reports `other` as failed. Gossip lags behind the real state. */
-  isFailed(client: ModelMachine, other: ModelMachine): boolean {
+  isFailed(client: ModelNode, other: ModelNode): boolean {
     const key = `${client.rank}>${other.rank}`;
     if (this.reaches(client, other)) this.#unreachableSince.delete(key);
     else if (!this.#unreachableSince.has(key)) this.#unreachableSince.set(key, this.now);
@@ -95,29 +95,29 @@ export class World {
 
   /** Whether any partition has a majority of the voters running. */
   get hasQuorum(): boolean {
-    return this.machines.some((one) => one.role === "server" && this.isServed(one));
+    return this.nodes.some((one) => one.role === "server" && this.isServed(one));
   }
 
   /** Injects one second's faults, but never more than the current voters tolerate. */
   injectFaults(): void {
-    for (const one of this.machines) this.#change(one);
+    for (const one of this.nodes) this.#change(one);
     if (this.#chance(400)) this.#splitOrHeal();
   }
 
   /** Restores power and the network, except on permanently failed nodes. */
   endFaults(): void {
-    for (const one of this.machines) {
+    for (const one of this.nodes) {
       if (!one.isDestroyed) one.isOn = true;
       one.group = 0;
       one.stalledUntil = 0;
     }
   }
 
-  #row(one: ModelMachine): Instant[] {
+  #row(one: ModelNode): Instant[] {
     return this.#disconnectedAt[one.rank - 1] as Instant[];
   }
 
-  #change(one: ModelMachine): void {
+  #change(one: ModelNode): void {
     if (!one.isOn) {
       if (!one.isDestroyed && this.#chance(90)) one.isOn = true;
       return;
@@ -130,7 +130,7 @@ export class World {
     if (this.#chance(4_000)) one.isRetiring = !one.isRetiring;
   }
 
-  #crash(one: ModelMachine): void {
+  #crash(one: ModelNode): void {
     this.crashes += 1;
     one.isOn = false;
     one.isDestroyed = this.#chance(3);
@@ -139,7 +139,7 @@ export class World {
   }
 
   /** Applies a fault, and undoes it if it costs the quorum, because no autopilot could survive that. */
-  #try(one: ModelMachine, action: () => void): void {
+  #try(one: ModelNode, action: () => void): void {
     const before = { ...one };
     const { crashes } = this;
     const had = this.hasQuorum;
@@ -150,11 +150,11 @@ export class World {
   }
 
   #splitOrHeal(): void {
-    const before = this.machines.map(({ group }) => group);
+    const before = this.nodes.map(({ group }) => group);
     const isWhole = before.every((group) => group === 0);
     const had = this.hasQuorum;
-    for (const one of this.machines) one.group = isWhole ? randomInteger(this.rng, 2) : 0;
-    if (had && !this.hasQuorum) for (const [at, one] of this.machines.entries()) one.group = before[at] ?? 0;
+    for (const one of this.nodes) one.group = isWhole ? randomInteger(this.rng, 2) : 0;
+    if (had && !this.hasQuorum) for (const [at, one] of this.nodes.entries()) one.group = before[at] ?? 0;
   }
 
   #chance(oneIn: number): boolean {
@@ -162,7 +162,7 @@ export class World {
   }
 }
 
-function machine(rank: number, isServer: boolean): ModelMachine {
+function node(rank: number, isServer: boolean): ModelNode {
   return {
     nodeId: nodeIdOf(new Uint8Array(32).fill(rank)),
     rank,

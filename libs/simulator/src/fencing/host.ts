@@ -1,6 +1,6 @@
 import type { ReplicaId } from "@cluster-os/replication";
 import type { Instant } from "@cluster-os/std";
-import type { ReplicaMachine } from "../replication/machine.ts";
+import type { ReplicaNode } from "../replication/node.ts";
 import type { Lease } from "./lease.ts";
 import { TAKEOVER_TIMEOUT_MS, DEADLINE_MARGIN_MS, LEASE_MS } from "./times.ts";
 
@@ -24,7 +24,7 @@ interface Service {
  * kernel, which kills the service at that deadline even if processes are frozen.
  */
 export class Host {
-  readonly replica: ReplicaMachine;
+  readonly replica: ReplicaNode;
   readonly #world: HostEnvironment;
   /** The Lease as last received from the API. */
   seen: Lease | undefined;
@@ -36,7 +36,7 @@ export class Host {
   /** How often the service started on this node. */
   starts = 0;
 
-  constructor(replica: ReplicaMachine, world: HostEnvironment) {
+  constructor(replica: ReplicaNode, world: HostEnvironment) {
     this.replica = replica;
     this.#world = world;
   }

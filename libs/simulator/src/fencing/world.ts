@@ -8,9 +8,9 @@ import {
 import { randomInteger, seededRng, shuffled, type Instant, type Rng } from "@cluster-os/std";
 import { EventQueue } from "../event-queue.ts";
 import { SimulatedNetwork } from "../network.ts";
-import { MachineClock } from "../replication/clock.ts";
+import { NodeClock } from "../replication/clock.ts";
 import { Ledger } from "../replication/ledger.ts";
-import { NAME, ReplicaMachine, type ReplicationVariation } from "../replication/machine.ts";
+import { NAME, ReplicaNode, type ReplicationVariation } from "../replication/node.ts";
 import { Host } from "./host.ts";
 import { LeaseObject, type Lease } from "./lease.ts";
 import { Nominator } from "./nominator.ts";
@@ -50,7 +50,7 @@ export class FencedWorld {
   readonly #events = new EventQueue();
   readonly #lease: LeaseObject;
   readonly #nominator = new Nominator();
-  readonly #nominatorClock: MachineClock;
+  readonly #nominatorClock: NodeClock;
   #writes = 0;
 
   constructor(seed: number, variation: FencingVariation) {
@@ -62,10 +62,10 @@ export class FencedWorld {
     });
     const count = this.#chance(2) ? 5 : 3;
     const ids = Array.from({ length: count }, (_, at) => `n${at}`);
-    const founders = ids.slice(0, 3);
-    const clock = (): MachineClock => {
+    const initialMembers = ids.slice(0, 3);
+    const clock = (): NodeClock => {
       const rate = 1 + (this.rng.fraction() * 2 - 1) * (variation.drift ?? DEFAULT_DRIFT);
-      return new MachineClock(-randomInteger(this.rng, 100 * SECOND), rate);
+      return new NodeClock(-randomInteger(this.rng, 100 * SECOND), rate);
     };
     this.#nominatorClock = clock();
     this.#lease = new LeaseObject(ids[0] ?? "");
@@ -79,12 +79,12 @@ export class FencedWorld {
       send: (from: ReplicaId, effect: Extract<ReplicationEffect, { kind: "send" }>) =>
         this.#send(from, effect),
       diskMs: () => 0.2 + this.rng.fraction() * 5,
-      note: ({ id }: ReplicaMachine, what: string) => this.note(`${id} ${what}`),
+      note: ({ id }: ReplicaNode, what: string) => this.note(`${id} ${what}`),
     };
     this.hosts = ids.map(
       (id) =>
-        new Host(new ReplicaMachine(id, environment, clock()), {
-          founders,
+        new Host(new ReplicaNode(id, environment, clock()), {
+          founders: initialMembers,
           now: () => this.now,
           write: (host, changes, done) => this.#write(host, changes, done),
           note: (what) => this.note(what),
@@ -164,12 +164,12 @@ export class FencedWorld {
     if (!seen) return;
     this.in(this.#delayMs(), () => {
       if (!this.#reachesApi(host) || !this.#lease.write(seen, changes)) return;
-      const answer = (): void => {
+      const respond = (): void => {
         if (replica.core !== core) return;
-        if (this.now < replica.frozenUntil) return this.#events.put(replica.frozenUntil, answer);
+        if (this.now < replica.frozenUntil) return this.#events.put(replica.frozenUntil, respond);
         done();
       };
-      this.in(this.#delayMs(), answer);
+      this.in(this.#delayMs(), respond);
     });
   }
 

@@ -20,7 +20,7 @@ import { SimulatedNetwork, type Packet } from "../network.ts";
 import { SimulationError } from "../options.ts";
 import { installFastCrypto } from "../quick-crypto.ts";
 import { Runner } from "../runner.ts";
-import { SimulatedMachine, type MachineRunner } from "../simulated-machine.ts";
+import { SimulatedNode, type NodeRunner } from "../simulated-node.ts";
 import { Timeline } from "../timeline.ts";
 import { Trace } from "../trace.ts";
 import { ModelApi } from "./model-api.ts";
@@ -75,23 +75,23 @@ class MergerRun {
   readonly #timeline = new Timeline();
   readonly #fleet = new Fleet();
   readonly #network: SimulatedNetwork;
-  readonly #runner: MachineRunner;
+  readonly #runner: NodeRunner;
   readonly #apis = new Map<string, ModelApi>();
   /** The nodes that are resetting after their cluster dissolved, each with its start count at that time. */
-  readonly #resetting = new Map<SimulatedMachine, number>();
+  readonly #resetting = new Map<SimulatedNode, number>();
   /** The merge state of each server that has led, and the start of its process and the time at which it last did. */
-  readonly #leaders = new Map<SimulatedMachine, { passes: MergePasses; starts: number; ledAt: Instant }>();
+  readonly #leaders = new Map<SimulatedNode, { passes: MergePasses; starts: number; ledAt: Instant }>();
   #crashes = 0;
 
   constructor(options: MergerRunOptions) {
     this.#options = options;
     this.#rng = seededRng(options.seed);
     this.#network = new SimulatedNetwork(this.#rng, { loss: 0.01, duplication: 0.02, delayMs: [0.2, 40] });
-    this.#runner = new Runner<SimulatedMachine, Parameters<MachineRunner["step"]>[1], NodeProtocolEffect>(
+    this.#runner = new Runner<SimulatedNode, Parameters<NodeRunner["step"]>[1], NodeProtocolEffect>(
       {
         timeline: this.#timeline,
         rng: this.#rng,
-        apply: (machine, effect) => this.#apply(machine, effect),
+        apply: (node, effect) => this.#apply(node, effect),
         started: ({ number }) => this.#note(number, "starts"),
         crashed: ({ number }) => this.#note(number, "stops"),
       },
@@ -99,7 +99,7 @@ class MergerRun {
     );
     const [left, right] = options.sides;
     for (let number = 1; number <= left + right; number += 1)
-      this.#fleet.add(new SimulatedMachine({ seed: options.seed, number, expect: undefined, seeds: [] }));
+      this.#fleet.add(new SimulatedNode({ seed: options.seed, number, expect: undefined, seeds: [] }));
   }
 
   run(): MergerRunReport {
@@ -107,8 +107,7 @@ class MergerRun {
     const all = this.#fleet.all;
     const halves = [all.slice(0, sides[0]), all.slice(sides[0])] as const;
     this.#split(halves, "cut");
-    for (const machine of all)
-      this.#timeline.after(500 * this.#rng.fraction(), () => this.#runner.start(machine));
+    for (const node of all) this.#timeline.after(500 * this.#rng.fraction(), () => this.#runner.start(node));
     this.#runUntil("each side has a cluster", FORMED_WITHIN_MS, () => halves.every((half) => isOne(half)));
     for (const [at, half] of halves.entries()) this.#apiOf(half[0]!)!.isInUse = isUsed[at]!;
     this.#runLeaders();
@@ -130,7 +129,7 @@ class MergerRun {
    */
   #isSettled(): boolean {
     const living = this.#living();
-    const isHome = ({ protocol }: SimulatedMachine): boolean =>
+    const isHome = ({ protocol }: SimulatedNode): boolean =>
       living.some(({ clusterId }) => clusterId === protocol?.status.clusterId);
     const used = living.filter(({ isInUse }) => isInUse).length;
     return living.length === Math.max(1, used) && this.#fleet.all.every(isHome) && this.#resetting.size === 0;
@@ -145,14 +144,14 @@ class MergerRun {
     const end = this.#timeline.now + DISTURBED_MS;
     while (this.#timeline.now < end) {
       this.#runFor(12_000 * this.#rng.fraction());
-      const machines = shuffled(this.#rng, this.#fleet.all);
+      const nodes = shuffled(this.#rng, this.#fleet.all);
       const chance = this.#rng.fraction();
       if (chance < 0.5) {
         this.#crashes += 1;
-        this.#runner.crash(machines[0]!, 25_000 * this.#rng.fraction(), this.#rng.fraction() < 0.5);
+        this.#runner.crash(nodes[0]!, 25_000 * this.#rng.fraction(), this.#rng.fraction() < 0.5);
       } else if (chance < 0.9) {
-        const size = 1 + randomInteger(this.#rng, machines.length - 1);
-        const groups = [machines.slice(0, size), machines.slice(size)] as const;
+        const size = 1 + randomInteger(this.#rng, nodes.length - 1);
+        const groups = [nodes.slice(0, size), nodes.slice(size)] as const;
         this.#split(groups, "cut");
         this.#timeline.after(30_000 * this.#rng.fraction(), () => this.#split(groups, "restore"));
       } else {
@@ -171,9 +170,7 @@ class MergerRun {
    */
   #runLeaders(): void {
     for (const api of this.#apis.values()) {
-      const able = this.#fleet.all.filter(
-        (machine) => this.#apiOf(machine) === api && this.#hasQuorum(machine),
-      );
+      const able = this.#fleet.all.filter((node) => this.#apiOf(node) === api && this.#hasQuorum(node));
       const count = this.#rng.fraction() < 0.1 ? 2 : 1;
       for (const server of able.slice(0, count)) this.#lead(server, api);
     }
@@ -181,7 +178,7 @@ class MergerRun {
   }
 
   /** Runs one pass of the merge controller, with a delay between its read and its write. */
-  #lead(server: SimulatedMachine, api: ModelApi): void {
+  #lead(server: SimulatedNode, api: ModelApi): void {
     const { protocol, starts } = server;
     if (!protocol) return;
     const passes = this.#passesOf(server);
@@ -213,7 +210,7 @@ class MergerRun {
   }
 
   /** Returns the merge state of the server's current process, restarted if the server did not lead in the last round. */
-  #passesOf(server: SimulatedMachine): MergePasses {
+  #passesOf(server: SimulatedNode): MergePasses {
     const [last, { now }] = [this.#leaders.get(server), this.#timeline];
     const passes = last?.starts === server.starts ? last.passes : new MergePasses(Timeouts.DEFAULT);
     if (last && now - last.ledAt > 1.5 * ROUND_MS) passes.restart();
@@ -226,58 +223,55 @@ class MergerRun {
       throw new Error("clusters dissolved into each other");
   }
 
-  #hasQuorum(machine: SimulatedMachine): boolean {
-    const servers = machine.protocol?.servers ?? [];
-    const clusterId = machine.protocol?.status.clusterId;
-    if (!servers.includes(machine.nodeId) || this.#resetting.has(machine)) return false;
+  #hasQuorum(node: SimulatedNode): boolean {
+    const servers = node.protocol?.servers ?? [];
+    const clusterId = node.protocol?.status.clusterId;
+    if (!servers.includes(node.nodeId) || this.#resetting.has(node)) return false;
     const reached = servers
       .map((nodeId) => this.#fleet.find(nodeId))
       .filter((other) => other.protocol?.status.clusterId === clusterId && !this.#resetting.has(other))
       .filter(
         (other) =>
-          other === machine ||
-          !(
-            this.#network.isCut(other.number, machine.number) ||
-            this.#network.isCut(machine.number, other.number)
-          ),
+          other === node ||
+          !(this.#network.isCut(other.number, node.number) || this.#network.isCut(node.number, other.number)),
       );
     return reached.length * 2 > servers.length;
   }
 
-  #apply(machine: SimulatedMachine, effect: NodeProtocolEffect): void {
+  #apply(node: SimulatedNode, effect: NodeProtocolEffect): void {
     switch (effect.kind) {
       case "persist":
-        machine.disk = effect.state;
+        node.disk = effect.state;
         return;
       case "send":
-        return this.#send(machine, effect, ({ address }) => address === effect.to);
+        return this.#send(node, effect, ({ address }) => address === effect.to);
       case "multicast":
-        return this.#send(machine, effect, (to) => to !== machine);
+        return this.#send(node, effect, (to) => to !== node);
       case "admitted":
-        return this.#enter(machine, effect.clusterId);
+        return this.#enter(node, effect.clusterId);
       case "application":
-        return this.#admit(machine, effect.applicant.nodeId);
+        return this.#admit(node, effect.applicant.nodeId);
       case "diagnostic":
-        if (effect.diagnostic.kind === "dissolved") this.#end(machine);
+        if (effect.diagnostic.kind === "dissolved") this.#end(node);
         return;
       default:
     }
   }
 
   /** Checks that a node changes clusters only after its own has dissolved, and bootstraps at most once. */
-  #enter(machine: SimulatedMachine, clusterId: string): void {
-    const home = machine.homeId === undefined ? undefined : this.#apis.get(machine.homeId);
+  #enter(node: SimulatedNode, clusterId: string): void {
+    const home = node.homeId === undefined ? undefined : this.#apis.get(node.homeId);
     if (home && home.clusterId !== clusterId && home.decision?.kind !== "dissolved")
       throw new Error(
-        `${machine.number} is in ${short(home.clusterId)}, which still exists, and in ${short(clusterId)}`,
+        `${node.number} is in ${short(home.clusterId)}, which still exists, and in ${short(clusterId)}`,
       );
-    if (home && !this.#apis.has(clusterId)) throw new Error(`${machine.number} creates a cluster again`);
-    machine.homeId = clusterId;
-    this.#note(machine.number, `is in ${short(clusterId)}`);
+    if (home && !this.#apis.has(clusterId)) throw new Error(`${node.number} creates a cluster again`);
+    node.homeId = clusterId;
+    this.#note(node.number, `is in ${short(clusterId)}`);
     if (!this.#apis.has(clusterId)) this.#apis.set(clusterId, new ModelApi(clusterId));
   }
 
-  #admit(server: SimulatedMachine, nodeId: SimulatedMachine["nodeId"]): void {
+  #admit(server: SimulatedNode, nodeId: SimulatedNode["nodeId"]): void {
     if (!this.#hasQuorum(server)) return;
     const { starts } = server;
     // Each node has the same index in every cluster. Its value does not matter here.
@@ -288,23 +282,23 @@ class MergerRun {
   }
 
   /** Resets the node's Kubernetes, which takes a while, and then restarts the process without a cluster. */
-  #end(machine: SimulatedMachine): void {
-    const { starts } = machine;
-    this.#note(machine.number, "learns that its cluster has dissolved");
-    this.#resetting.set(machine, starts);
+  #end(node: SimulatedNode): void {
+    const { starts } = node;
+    this.#note(node.number, "learns that its cluster has dissolved");
+    this.#resetting.set(node, starts);
     this.#timeline.after(2_000 + 20_000 * this.#rng.fraction(), () => {
-      if (machine.starts !== starts || !machine.isUp) return;
-      this.#runner.step(machine, { kind: "forget-cluster" });
-      this.#resetting.delete(machine);
-      this.#runner.crash(machine, 1_000, false);
+      if (node.starts !== starts || !node.isUp) return;
+      this.#runner.step(node, { kind: "forget-cluster" });
+      this.#resetting.delete(node);
+      this.#runner.crash(node, 1_000, false);
     });
   }
 
-  #apiOf({ protocol }: SimulatedMachine): ModelApi | undefined {
+  #apiOf({ protocol }: SimulatedNode): ModelApi | undefined {
     return this.#apis.get(protocol?.status.clusterId ?? "");
   }
 
-  #send(from: SimulatedMachine, message: Packet, isRecipient: (to: SimulatedMachine) => boolean): void {
+  #send(from: SimulatedNode, message: Packet, isRecipient: (to: SimulatedNode) => boolean): void {
     const { bytes, byStream } = message;
     for (const to of this.#fleet.all.filter(isRecipient)) {
       this.#network.transmit(from.number, to.number, message, (delayMs) =>
@@ -315,7 +309,7 @@ class MergerRun {
     }
   }
 
-  #split([left, right]: readonly (readonly SimulatedMachine[])[], how: "cut" | "restore"): void {
+  #split([left, right]: readonly (readonly SimulatedNode[])[], how: "cut" | "restore"): void {
     for (const one of left ?? [])
       for (const other of right ?? []) {
         this.#network[how](one.number, other.number);
@@ -338,13 +332,13 @@ class MergerRun {
     }
   }
 
-  #note(machine: number | undefined, what: string): void {
-    this.trace.note(this.#timeline.now, machine, what);
+  #note(node: number | undefined, what: string): void {
+    this.trace.note(this.#timeline.now, node, what);
   }
 }
 
-function isOne(machines: readonly SimulatedMachine[]): boolean {
-  const ids = new Set(machines.map(({ protocol }) => protocol?.status.clusterId));
+function isOne(nodes: readonly SimulatedNode[]): boolean {
+  const ids = new Set(nodes.map(({ protocol }) => protocol?.status.clusterId));
   return ids.size === 1 && !ids.has(undefined);
 }
 

@@ -1,7 +1,7 @@
 import type { Instant } from "@cluster-os/std";
 
 /** A node's local clock, with its own origin and a slight drift from simulation time. */
-export class MachineClock {
+export class NodeClock {
   readonly #origin: Instant;
   readonly #rate: number;
 

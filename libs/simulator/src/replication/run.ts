@@ -1,5 +1,5 @@
 import { randomInteger } from "@cluster-os/std";
-import type { ReplicationVariation } from "./machine.ts";
+import type { ReplicationVariation } from "./node.ts";
 import { ReplicationWorld } from "./world.ts";
 
 export interface ReplicationRunOptions {

@@ -11,7 +11,7 @@ import { randomInteger, seededRng, shuffled, type Instant, type Rng } from "@clu
 import { EventQueue } from "../event-queue.ts";
 import { SimulatedNetwork } from "../network.ts";
 import { Ledger, sameContent } from "./ledger.ts";
-import { NAME, ReplicaMachine, type ReplicationVariation, type ReplicaEnvironment } from "./machine.ts";
+import { NAME, ReplicaNode, type ReplicationVariation, type ReplicaEnvironment } from "./node.ts";
 
 const SECOND = 1_000;
 /** The nominator's polling period, and the time that it gives a nominee to become the leader. */
@@ -22,11 +22,11 @@ const NOMINATION_TIMEOUT_MS = 3 * SECOND;
 export class ReplicationWorld {
   readonly ledger = new Ledger();
   readonly trace: string[] = [];
-  readonly machines: readonly ReplicaMachine[];
+  readonly nodes: readonly ReplicaNode[];
   /** The desired replica set. */
   desiredSet: readonly ReplicaId[];
   /** The initial replica set, which is the only one that the nominator knows. */
-  readonly #founders: readonly ReplicaId[];
+  readonly #initialMembers: readonly ReplicaId[];
   now: Instant = 0;
   /** Faults and writes have stopped. */
   isRecovering = false;
@@ -36,7 +36,7 @@ export class ReplicationWorld {
   readonly network: SimulatedNetwork;
   readonly #events = new EventQueue();
   #epoch = 0;
-  #leader: ReplicaMachine | undefined;
+  #leader: ReplicaNode | undefined;
   #nominatedAt: Instant = -Infinity;
   #writes = 0;
   /** At most one node per run is destroyed or corrupted, because three replicas tolerate no more. */
@@ -59,13 +59,13 @@ export class ReplicationWorld {
       at: (when, action) => this.#events.put(when, action),
       send: (from, effect) => this.#send(from, effect),
       diskMs: () => 0.2 + this.rng.fraction() * this.slowDiskMs,
-      note: (machine, what) => this.note(`${machine.id} ${what}`),
+      note: (node, what) => this.note(`${node.id} ${what}`),
     };
     const count = 3 + randomInteger(this.rng, 4);
-    this.machines = Array.from({ length: count }, (_, at) => new ReplicaMachine(`n${at}`, environment));
-    this.desiredSet = this.machines.slice(0, count >= 5 && this.#chance(2) ? 5 : 3).map(({ id }) => id);
-    this.#founders = this.desiredSet;
-    for (const machine of this.machines) machine.start();
+    this.nodes = Array.from({ length: count }, (_, at) => new ReplicaNode(`n${at}`, environment));
+    this.desiredSet = this.nodes.slice(0, count >= 5 && this.#chance(2) ? 5 : 3).map(({ id }) => id);
+    this.#initialMembers = this.desiredSet;
+    for (const node of this.nodes) node.start();
     this.#every(POLL_MS, () => this.#nominate());
     this.#every(60, () => this.#work());
     this.#every(200, () => this.#checkNomination());
@@ -87,32 +87,32 @@ export class ReplicationWorld {
 
   /** Injects one random fault. */
   injectFault(): void {
-    const machine = this.machines[randomInteger(this.rng, this.machines.length)] as ReplicaMachine;
-    if (machine.isDestroyed) return;
+    const node = this.nodes[randomInteger(this.rng, this.nodes.length)] as ReplicaNode;
+    if (node.isDestroyed) return;
     switch (randomInteger(this.rng, 11)) {
       case 0:
       case 1:
-        return this.#stop(machine, false);
+        return this.#stop(node, false);
       case 2:
       case 3:
-        return this.#stop(machine, true);
+        return this.#stop(node, true);
       case 4:
-        return this.#stop(this.#leader ?? machine, true);
+        return this.#stop(this.#leader ?? node, true);
       case 5:
-        return this.#cutOff(this.#chance(2) ? machine : (this.#leader ?? machine));
+        return this.#cutOff(this.#chance(2) ? node : (this.#leader ?? node));
       case 6:
-        this.note(`${machine.id} hangs`);
-        machine.frozenUntil = this.now + 200 + randomInteger(this.rng, 6 * SECOND);
+        this.note(`${node.id} hangs`);
+        node.frozenUntil = this.now + 200 + randomInteger(this.rng, 6 * SECOND);
         return;
       case 7:
-        this.note(`the disk of ${machine.id} is full`);
-        machine.disk.isFull = true;
-        return this.#in(randomInteger(this.rng, 4 * SECOND), () => (machine.disk.isFull = false));
+        this.note(`the disk of ${node.id} is full`);
+        node.disk.isFull = true;
+        return this.#in(randomInteger(this.rng, 4 * SECOND), () => (node.disk.isFull = false));
       case 8:
         this.slowDiskMs = this.#chance(2) ? 5 : 400;
         return;
       case 9:
-        return this.#hasDamaged ? undefined : this.#damage(machine);
+        return this.#hasDamaged ? undefined : this.#damage(node);
       case 10:
         return this.#changeDesiredSet();
     }
@@ -137,7 +137,7 @@ export class ReplicationWorld {
     if (!content || !sameContent(content, leader.directory)) {
       this.ledger.reportViolation("at the end the newest snapshot differs from the leader's directory");
     }
-    const destroyed = this.machines.filter(({ isDestroyed }) => isDestroyed).map(({ id }) => id);
+    const destroyed = this.nodes.filter(({ isDestroyed }) => isDestroyed).map(({ id }) => id);
     const desired = [...this.desiredSet].sort().join(" ");
     const isReached =
       [...replicas].sort().join(" ") === desired || destroyed.some((id) => this.desiredSet.includes(id));
@@ -157,7 +157,7 @@ export class ReplicationWorld {
 
   #send(from: ReplicaId, { to, message }: Extract<ReplicationEffect, { kind: "send" }>): void {
     const bytes = encodeMessage(NAME, message);
-    const receiver = this.machines.find(({ id }) => id === to);
+    const receiver = this.nodes.find(({ id }) => id === to);
     if (!receiver) return;
     this.network.transmit(indexOf(from), indexOf(to), { bytes }, (delayMs) =>
       this.#in(delayMs, () =>
@@ -191,16 +191,16 @@ export class ReplicationWorld {
     this.note(`${candidate.id} is nominated for epoch ${this.#epoch}`);
     const nomination = {
       epoch: this.#epoch,
-      replicas: this.#founders,
+      replicas: this.#initialMembers,
       mayFound: !this.ledger.hasAcknowledged,
     };
     candidate.isServing = false;
     candidate.deliver({ kind: "lead", nomination });
   }
 
-  #candidate(): ReplicaMachine | undefined {
+  #candidate(): ReplicaNode | undefined {
     const reports = this.#reports();
-    const choice = newest(reports, this.#founders);
+    const choice = newest(reports, this.#initialMembers);
     const ids =
       choice.kind === "newest" && !this.#chance(4) ? choice.holders : reports.map(({ replica }) => replica);
     const id = shuffled(this.rng, ids).find((one) => this.#isMember(one));
@@ -209,45 +209,45 @@ export class ReplicationWorld {
 
   /** During recovery, the nominee must be able to lead, so it must belong to the newest replica set. */
   #isMember(id: ReplicaId): boolean {
-    const choice = newest(this.#reports(), this.#founders);
+    const choice = newest(this.#reports(), this.#initialMembers);
     return !this.isRecovering || choice.kind !== "newest" || choice.replicas.includes(id);
   }
 
   #reports(): readonly ReplicaReport[] {
-    return this.machines.flatMap(({ core }) => (core ? [core.report()] : []));
+    return this.nodes.flatMap(({ core }) => (core ? [core.report()] : []));
   }
 
   /** Checks what an operator would conclude from a random subset of the current reports. */
   #checkNomination(): void {
     const some = this.#reports().filter(() => !this.#chance(3));
-    this.ledger.nominates(some, this.#founders);
+    this.ledger.nominates(some, this.#initialMembers);
   }
 
   /** Models the service, which writes a job's file before the state that refers to it. */
   #work(): void {
     if (this.isRecovering) return;
-    for (const machine of this.machines) {
-      if (!machine.isServing || this.now < machine.frozenUntil || !this.#chance(2)) continue;
+    for (const node of this.nodes) {
+      if (!node.isServing || this.now < node.frozenUntil || !this.#chance(2)) continue;
       this.#writes += 1;
-      machine.write(`job.${this.#writes % 7}`, `script ${this.#writes}`);
-      machine.write("job_state", `up to ${this.#writes} by ${machine.id}`);
+      node.write(`job.${this.#writes % 7}`, `script ${this.#writes}`);
+      node.write("job_state", `up to ${this.#writes} by ${node.id}`);
     }
   }
 
-  #stop(machine: ReplicaMachine, withPower: boolean): void {
-    if (!machine.core || machine.isDestroyed) return;
-    this.note(`${machine.id} ${withPower ? "loses power" : "is killed"}`);
-    machine.stop(withPower);
+  #stop(node: ReplicaNode, withPower: boolean): void {
+    if (!node.core || node.isDestroyed) return;
+    this.note(`${node.id} ${withPower ? "loses power" : "is killed"}`);
+    node.stop(withPower);
     this.#in(50 + randomInteger(this.rng, 4 * SECOND), () => {
-      if (!machine.isDestroyed && !machine.core) machine.start();
+      if (!node.isDestroyed && !node.core) node.start();
     });
   }
 
-  #cutOff(machine: ReplicaMachine): void {
-    const others = this.machines.filter((other) => other !== machine && !this.#chance(4));
+  #cutOff(node: ReplicaNode): void {
+    const others = this.nodes.filter((other) => other !== node && !this.#chance(4));
     const isOneWay = this.#chance(4);
-    this.note(`${machine.id} is cut off from ${others.map(({ id }) => id).join(" ")}`);
-    const own = indexOf(machine.id);
+    this.note(`${node.id} is cut off from ${others.map(({ id }) => id).join(" ")}`);
+    const own = indexOf(node.id);
     const each = (action: "cut" | "restore"): void => {
       for (const { id } of others) {
         this.network[action](own, indexOf(id));
@@ -258,37 +258,37 @@ export class ReplicationWorld {
     this.#in(500 + randomInteger(this.rng, 8 * SECOND), () => each("restore"));
   }
 
-  #isReachable(machine: ReplicaMachine): boolean {
-    return this.machines.some(
-      ({ id, core }) => id !== machine.id && core && !this.network.isCut(indexOf(machine.id), indexOf(id)),
+  #isReachable(node: ReplicaNode): boolean {
+    return this.nodes.some(
+      ({ id, core }) => id !== node.id && core && !this.network.isCut(indexOf(node.id), indexOf(id)),
     );
   }
 
   /** Destroys a node permanently, or corrupts a file on its disk. */
-  #damage(machine: ReplicaMachine): void {
+  #damage(node: ReplicaNode): void {
     this.#hasDamaged = true;
     if (this.#chance(2) && this.#spare() !== undefined) {
-      this.note(`${machine.id} is destroyed`);
-      machine.stop(true);
-      machine.isDestroyed = true;
-      this.desiredSet = this.desiredSet.map((id) => (id === machine.id ? (this.#spare() ?? id) : id));
+      this.note(`${node.id} is destroyed`);
+      node.stop(true);
+      node.isDestroyed = true;
+      this.desiredSet = this.desiredSet.map((id) => (id === node.id ? (this.#spare() ?? id) : id));
       return;
     }
-    const report = machine.core?.report();
+    const report = node.core?.report();
     const paths = [
-      ...machine.disk.list("blocks"),
-      ...machine.disk.list(MANIFESTS_DIRECTORY).slice(-1),
-      ...machine.disk.list(MANIFESTS_DIRECTORY).slice(-1),
+      ...node.disk.list("blocks"),
+      ...node.disk.list(MANIFESTS_DIRECTORY).slice(-1),
+      ...node.disk.list(MANIFESTS_DIRECTORY).slice(-1),
     ];
     const path = paths[randomInteger(this.rng, Math.max(1, paths.length))];
     if (path === undefined || !report) return;
-    this.note(`${machine.id} has a damaged ${path}`);
-    machine.disk.corrupt(path);
-    this.#stop(machine, this.#chance(2));
+    this.note(`${node.id} has a damaged ${path}`);
+    node.disk.corrupt(path);
+    this.#stop(node, this.#chance(2));
   }
 
   #changeDesiredSet(): void {
-    const available = this.machines.filter(({ isDestroyed }) => !isDestroyed).map(({ id }) => id);
+    const available = this.nodes.filter(({ isDestroyed }) => !isDestroyed).map(({ id }) => id);
     const size = Math.min(available.length, this.#chance(2) ? 3 : 5);
     if (size < 3) return;
     this.desiredSet = shuffled(this.rng, available).slice(0, size);
@@ -296,11 +296,11 @@ export class ReplicationWorld {
   }
 
   #spare(): ReplicaId | undefined {
-    return this.machines.find(({ id, isDestroyed }) => !isDestroyed && !this.desiredSet.includes(id))?.id;
+    return this.nodes.find(({ id, isDestroyed }) => !isDestroyed && !this.desiredSet.includes(id))?.id;
   }
 
-  #find(id: ReplicaId): ReplicaMachine {
-    return this.machines[indexOf(id)] as ReplicaMachine;
+  #find(id: ReplicaId): ReplicaNode {
+    return this.nodes[indexOf(id)] as ReplicaNode;
   }
 
   #every(ms: number, action: () => void): void {

@@ -24,7 +24,7 @@ export const fencingMutants: readonly FencingMutant[] = [
   },
   {
     name: "a leader measures its hold from the response instead of the request",
-    variation: { rules: { heldFrom: (_askedAt, answeredAt) => answeredAt } },
+    variation: { rules: { heldFrom: (_sentAt, respondedAt) => respondedAt } },
     violation: TWICE,
     seed: 3,
   },

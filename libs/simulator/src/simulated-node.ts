@@ -16,7 +16,7 @@ import type { Variation } from "./options.ts";
 import type { Runnable, Runner } from "./runner.ts";
 import { addressOf } from "./simulated-member.ts";
 
-export interface MachineOptions extends Variation {
+export interface NodeOptions extends Variation {
   readonly number: number;
   readonly seed: number;
   readonly expect: number | undefined;
@@ -27,15 +27,15 @@ export interface MachineOptions extends Variation {
 const JOIN_KEY = new Uint8Array(32).fill(1);
 const EPOCH_MS = 1_700_000_000_000;
 
-export type MachineRunner = Runner<SimulatedMachine, NodeProtocolInput, NodeProtocolEffect>;
+export type NodeRunner = Runner<SimulatedNode, NodeProtocolInput, NodeProtocolEffect>;
 
 /** One node. Its keys and disk survive a crash, but its protocol state does not. */
-export class SimulatedMachine implements Runnable<NodeProtocolInput, NodeProtocolEffect> {
+export class SimulatedNode implements Runnable<NodeProtocolInput, NodeProtocolEffect> {
   readonly number: number;
   readonly address: string;
   readonly identity: Identity;
   readonly sealing: AgreementKey;
-  readonly #options: MachineOptions;
+  readonly #options: NodeOptions;
   /** Undefined while the node is down. */
   protocol: NodeProtocol | undefined;
   /** Counts starts, so that callbacks from an earlier start can be dropped. */
@@ -52,7 +52,7 @@ export class SimulatedMachine implements Runnable<NodeProtocolInput, NodeProtoco
   isEstablished = false;
   disk: Uint8Array | undefined;
 
-  constructor(options: MachineOptions) {
+  constructor(options: NodeOptions) {
     const rng = seededRng(options.seed * 1_000 + options.number);
     this.#options = options;
     this.number = options.number;

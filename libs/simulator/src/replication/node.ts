@@ -19,7 +19,7 @@ import {
   type ReplicationRules,
 } from "@cluster-os/replication";
 import { randomInteger, type Instant, type Rng } from "@cluster-os/std";
-import { MachineClock } from "./clock.ts";
+import { NodeClock } from "./clock.ts";
 import { SimulatedDisk } from "./disk.ts";
 import type { Ledger } from "./ledger.ts";
 
@@ -44,8 +44,8 @@ export interface ReplicaEnvironment {
   at(when: Instant, action: () => void): void;
   send(from: ReplicaId, effect: Extract<ReplicationEffect, { kind: "send" }>): void;
   /** Returns the duration of one disk operation. */
-  diskMs(machine: ReplicaMachine): number;
-  note(machine: ReplicaMachine, what: string): void;
+  diskMs(node: ReplicaNode): number;
+  note(node: ReplicaNode, what: string): void;
 }
 
 type DiskEffect = Exclude<ReplicationEffect, { kind: "send" | "leading" | "acknowledged" | "deposed" }>;
@@ -54,10 +54,10 @@ type DiskEffect = Exclude<ReplicationEffect, { kind: "send" | "leading" | "ackno
  * One node: the replication core, a disk that runs operations in sequence, and the directory that a service
  * writes to.
  */
-export class ReplicaMachine {
+export class ReplicaNode {
   readonly id: ReplicaId;
   readonly disk: SimulatedDisk;
-  readonly clock: MachineClock;
+  readonly clock: NodeClock;
   readonly #world: ReplicaEnvironment;
   directory = new Map<string, string>();
   core: Replication | undefined;
@@ -72,7 +72,7 @@ export class ReplicaMachine {
   /** The snapshot that the directory is based on. Like the directory, it survives the process. */
   #base: Position | undefined;
 
-  constructor(id: ReplicaId, world: ReplicaEnvironment, clock = new MachineClock()) {
+  constructor(id: ReplicaId, world: ReplicaEnvironment, clock = new NodeClock()) {
     this.id = id;
     this.clock = clock;
     this.#world = world;
