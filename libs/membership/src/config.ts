@@ -6,7 +6,7 @@ export interface MembershipConfig {
   readonly probeIntervalMs: number;
   /** How long to wait for an ack before requesting indirect probes, in milliseconds. */
   readonly probeTimeoutMs: number;
-  /** How many members are asked to probe indirectly. */
+  /** How many members relay an indirect probe. */
   readonly indirectProbes: number;
   /**
    * The minimum suspicion timeout for up to ten members, in milliseconds. It grows with log10 of the member

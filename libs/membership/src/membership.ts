@@ -173,9 +173,9 @@ export class Membership {
     const learned = facts.filter(({ key, bytes: fact }) => this.#onFact(key, fact, reporter, now));
     if (!this.#core.isAdmitted(sender)) return this.#reject(passed, from);
     this.#gate.accept(passed);
-    this.#exchange.answered(from);
+    this.#exchange.onResponse(from);
     if (message.body.kind === "sync-data" && learned.length > 0) this.#exchange.compareSoon(now);
-    this.#act(passed, datagram, updates, now);
+    this.#handleMessage(passed, datagram, updates, now);
   }
 
   /**
@@ -183,7 +183,7 @@ export class Membership {
    * key.
    */
   #onOwnKey(passed: Authenticated, from: Address): void {
-    this.#exchange.answered(from);
+    this.#exchange.onResponse(from);
     if (this.#sealing.isAhead(passed)) this.#core.counters.ownKeyElsewhere += 1;
   }
 
@@ -194,7 +194,7 @@ export class Membership {
     if (message.body.kind === "sync-hash") this.#exchange.onForeignHash(receiver);
   }
 
-  #act(
+  #handleMessage(
     { sender, message: { body } }: Authenticated,
     { from, byStream }: Datagram,
     updates: readonly Update[],
@@ -214,10 +214,10 @@ export class Membership {
     const receiver = { nodeId: sender, address: from, ...(isByStream && { byStream }) };
     const corrections = [...accusationsAgainst(this.#core, sender), ...claimCorrections];
     if (body.kind === "ack" && !byStream) this.#detector.time(sender, body.sequence, now);
-    const isAnswered = this.#respond(receiver, body, corrections, now);
+    const hasResponded = this.#respond(receiver, body, corrections, now);
     // Send no queued updates along. They could be corrected in turn, and lagging members would keep
     // triggering each other.
-    if (!isAnswered && corrections.length > 0)
+    if (!hasResponded && corrections.length > 0)
       this.#core.outbox.sendWithoutGossip(receiver, { kind: "gossip" }, corrections);
     // A state exchange already identifies the sender. A greeting in response to one could loop forever.
     const isUnknown = !this.#core.table.has(sender) && !body.kind.startsWith("sync-");

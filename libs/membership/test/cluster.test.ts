@@ -309,11 +309,11 @@ describe("a cluster", function () {
   });
 
   it("is deterministic for a given seed", () => {
-    const history = (): unknown => {
+    const run = (): unknown => {
       const network = formedCluster(5, { seed: 22, loss: 0.1 });
       network.run(10_000);
       return network.nodes.map(({ changes }) => changes);
     };
-    expect(history()).to.deep.equal(history());
+    expect(run()).to.deep.equal(run());
   });
 });

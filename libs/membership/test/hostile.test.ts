@@ -266,8 +266,8 @@ describe("a node that is not admitted", () => {
   });
 
   /** Admits nodes by the stored facts, whose keys are "admission" and a node ID. */
-  function byFacts(founders: readonly number[]) {
-    const list = new Set(founders.map(idOf));
+  function byFacts(initialMembers: readonly number[]) {
+    const list = new Set(initialMembers.map(idOf));
     return {
       isAdmitted: (nodeId: NodeId) => list.has(nodeId),
       verifyFact: (key: string, bytes: Uint8Array) => {

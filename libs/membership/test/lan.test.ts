@@ -45,8 +45,8 @@ describe("beacons on a LAN", function () {
   for (const { left, ipv4, ipv6, dropped, from } of LANS)
     it(`arrive if only ${left} works`, async () => {
       // Each network namespace exists for as long as its process runs.
-      const machines = [1, 2].map(() => start("unshare", "--net", "sh", "-c", "echo ready; exec cat"));
-      const [one, other] = (await Promise.all(machines)).map(({ pid }) => pid);
+      const hosts = [1, 2].map(() => start("unshare", "--net", "sh", "-c", "echo ready; exec cat"));
+      const [one, other] = (await Promise.all(hosts)).map(({ pid }) => pid);
       if (one === undefined || other === undefined) throw new Error("no namespaces");
       const within = (pid: string, ...command: readonly string[]) =>
         ["--target", pid, "--net", "--", ...command] as const;

@@ -214,10 +214,10 @@ describe("merging in any order", () => {
 
   it("gives the same result for statements", () => {
     fc.assert(
-      fc.property(fc.shuffledSubarray(statements, { minLength: 1 }), fc.nat(), (received, turn) => {
+      fc.property(fc.shuffledSubarray(statements, { minLength: 1 }), fc.nat(), (received, offset) => {
         const other = [
-          ...received.slice(turn % received.length),
-          ...received.slice(0, turn % received.length),
+          ...received.slice(offset % received.length),
+          ...received.slice(0, offset % received.length),
         ].reverse();
         expect(mergeAll(undefined, received)).to.deep.equal(mergeAll(undefined, other));
       }),

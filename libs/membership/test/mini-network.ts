@@ -89,7 +89,7 @@ export class MiniNetwork {
   readonly #rng: Rng;
   readonly #dead = new Set<number>();
   readonly #droppingDatagrams = new Set<number>();
-  #carriesStreams = true;
+  #supportsStreams = true;
   #deliveries: Delivery[] = [];
   #canPass: (from: number, to: number) => boolean = () => true;
 
@@ -143,7 +143,7 @@ export class MiniNetwork {
 
   /** Drops all TCP from now on, like a packet filter that allows only UDP. */
   blockStreams(): void {
-    this.#carriesStreams = false;
+    this.#supportsStreams = false;
   }
 
   get alive(): readonly TestNode[] {
@@ -222,7 +222,7 @@ export class MiniNetwork {
     if (!this.#canPass(node.number, numberOf(to))) return;
     // Larger messages use TCP, which retransmits lost packets.
     const isDatagram = !byStream && bytes.length <= 1_200;
-    if (!isDatagram && !this.#carriesStreams) return;
+    if (!isDatagram && !this.#supportsStreams) return;
     if (isDatagram && this.#droppingDatagrams.has(numberOf(to))) return;
     if (isDatagram && this.#rng.fraction() < (this.#options.loss ?? 0)) return;
     const latencyMs = (this.#options.latencyMs ?? 1) * (0.5 + this.#rng.fraction());

@@ -23,7 +23,7 @@ const LIAR = 3;
 const LAST_INCARNATION = Number.MAX_SAFE_INTEGER;
 
 /** Returns a statement about a node with an invalid signature. */
-function lieAbout(number: number, at: number): Update {
+function forgedUpdate(number: number, at: number): Update {
   const genuine = signAlive(identityNumber(number), firstIncarnation(1) + at, descriptionNumber(number));
   const record = new Uint8Array(genuine.bytes);
   record[record.length - 1 - (at % 32)]! ^= 1;
@@ -50,7 +50,7 @@ const reports = (network: MiniNetwork) =>
 describe("a member that sends invalid data", () => {
   it("is reported once, however much is rejected", () => {
     const network = formedCluster(3, { seed: 41 });
-    for (const at of range(1, 10)) deliver(network, [lieAbout(2, at)]);
+    for (const at of range(1, 10)) deliver(network, [forgedUpdate(2, at)]);
     expect(reports(network)).to.deep.equal([
       { kind: "misconduct", nodeId: identityNumber(LIAR).nodeId, from: addressOf(LIAR), what: "news" },
     ]);
@@ -59,7 +59,7 @@ describe("a member that sends invalid data", () => {
 
   it("is rate-limited after many rejections, but stays alive", () => {
     const network = formedCluster(3, { seed: 42 });
-    for (const at of range(1, 400)) deliver(network, [lieAbout(2, at)]);
+    for (const at of range(1, 400)) deliver(network, [forgedUpdate(2, at)]);
     const { badNews, unread } = network.node(1).membership.counters();
     expect(badNews).to.be.at.least(64).and.at.most(66);
     expect(badNews + unread).to.equal(400);
@@ -67,7 +67,7 @@ describe("a member that sends invalid data", () => {
     const statuses = range(1, 3).map((number) => [2, 3].map((other) => statusOn(network, number, other)));
     expect(statuses.flat().filter((status) => status === "failed" || status === "suspect")).to.deep.equal([]);
     expect(network.node(1).changes.filter(({ status }) => status === "failed")).to.deep.equal([]);
-    deliver(network, [lieAbout(2, 1)]);
+    deliver(network, [forgedUpdate(2, 1)]);
     expect(network.node(1).membership.counters().badNews, "processed again").to.equal(badNews + 1);
   });
 
@@ -82,18 +82,18 @@ describe("a member that sends invalid data", () => {
     expect(network.node(1).membership.counters().unread).to.be.above(300);
   });
 
-  const refused: [string, () => Update][] = [
+  const rejected: [string, () => Update][] = [
     ["claims an incarnation above the limit", () => ownRecord({ incarnation: LAST_INCARNATION })],
     [
       "sends a 10 MB statement",
       () => ownRecord({ incarnation: firstIncarnation(1_000), padding: new Uint8Array(10_000_000) }),
     ],
   ];
-  for (const [name, lie] of refused) {
+  for (const [name, forge] of rejected) {
     it(`and ${name} is ignored, and nothing is forwarded`, () => {
       const network = formedCluster(3, { seed: 43 });
       const before = network.node(1).membership.members();
-      const effects = deliver(network, [lie()]);
+      const effects = deliver(network, [forge()]);
       expect(network.node(1).membership.members()).to.deep.equal(before);
       expect(effects.filter(({ kind }) => kind === "member-changed")).to.deep.equal([]);
       expect(reports(network)).to.have.length(1);

@@ -183,12 +183,12 @@ describe("connections to the gossip port", () => {
     const { a, b, portB } = await openPair();
     await using _a = a;
     await using _b = b;
-    const silent = call(portB, "127.0.0.2");
+    const idle = call(portB, "127.0.0.2");
     const slow = call(portB, "127.0.0.2", frame(MEGABYTE, ones(100)));
     const foreign = call(portB, "127.0.0.3", frame(MEGABYTE, new Uint8Array(200)));
     await shut([foreign], 1);
-    expect([silent, slow].map(isShut)).to.deep.equal([false, false]);
-    await waitFor(() => [silent, slow].every(isShut), { what: "both are shut", timeoutMs: 6_000 });
+    expect([idle, slow].map(isShut)).to.deep.equal([false, false]);
+    await waitFor(() => [idle, slow].every(isShut), { what: "both are shut", timeoutMs: 6_000 });
   }).timeout(10_000);
 
   it("buffer little more than one maximum-size message per non-member", async () => {

@@ -82,7 +82,7 @@ describe("the order of probes", () => {
 describe("the prober", () => {
   const start = 10_000;
 
-  function begin() {
+  function setUp() {
     const awareness = new Awareness(config.awarenessLimit);
     const prober = new Prober(config, awareness, seededRng(1), start);
     const pingAt = prober.wakeAt;
@@ -92,26 +92,26 @@ describe("the prober", () => {
   }
 
   it("starts after a random delay, so that nodes do not probe in step", () => {
-    expect(begin().pingAt).to.be.within(start, start + config.probeIntervalMs);
+    expect(setUp().pingAt).to.be.within(start, start + config.probeIntervalMs);
   });
 
   it("completes a probe on a timely ack", () => {
-    const { awareness, prober, pingAt, sequence } = begin();
+    const { awareness, prober, pingAt, sequence } = setUp();
     awareness.apply(1);
-    expect(prober.answered(sequence + 1)).to.equal(false);
-    expect(prober.answered(sequence)).to.equal(true);
-    expect(prober.answered(sequence), "counted once").to.equal(false);
+    expect(prober.onResponse(sequence + 1)).to.equal(false);
+    expect(prober.onResponse(sequence)).to.equal(true);
+    expect(prober.onResponse(sequence), "counted once").to.equal(false);
     expect(awareness.score).to.equal(0);
     expect(prober.wakeAt).to.equal(pingAt + config.probeIntervalMs);
     expect(prober.step(prober.wakeAt, [ids[0]!]).map(({ kind }) => kind)).to.deep.equal(["ping"]);
   });
 
   it("requests indirect probes after the timeout, and gives up at the end of the interval", () => {
-    const { awareness, prober, pingAt, sequence } = begin();
+    const { awareness, prober, pingAt, sequence } = setUp();
     expect(prober.wakeAt).to.equal(pingAt + config.probeTimeoutMs);
-    const asking = prober.step(prober.wakeAt, [ids[0]!]);
-    expect(asking).to.deep.equal([{ kind: "ask-others", target: ids[0], sequence }]);
-    prober.asked(3);
+    const indirect = prober.step(prober.wakeAt, [ids[0]!]);
+    expect(indirect).to.deep.equal([{ kind: "probe-indirectly", target: ids[0], sequence }]);
+    prober.onRelaysRequested(3);
     prober.nacked(sequence);
     expect(prober.wakeAt).to.equal(pingAt + config.probeIntervalMs);
     const kinds = prober.step(prober.wakeAt, [ids[0]!]).map(({ kind }) => kind);
@@ -120,18 +120,18 @@ describe("the prober", () => {
   });
 
   it("keeps its health score if all relays send a nack", () => {
-    const { awareness, prober, sequence } = begin();
+    const { awareness, prober, sequence } = setUp();
     prober.step(prober.wakeAt, [ids[0]!]);
-    prober.asked(1);
+    prober.onRelaysRequested(1);
     prober.nacked(sequence);
     prober.step(prober.wakeAt, [ids[0]!]);
     expect(awareness.score).to.equal(0);
   });
 
   it("accepts an indirect ack", () => {
-    const { prober, sequence } = begin();
+    const { prober, sequence } = setUp();
     prober.step(prober.wakeAt, [ids[0]!]);
-    expect(prober.answered(sequence)).to.equal(true);
+    expect(prober.onResponse(sequence)).to.equal(true);
     expect(prober.step(prober.wakeAt, []).map(({ kind }) => kind)).to.deep.equal([]);
   });
 
@@ -155,15 +155,15 @@ describe("relayed pings", () => {
     expect(relays.dueNacks(399)).to.deep.equal([]);
     expect(relays.dueNacks(400)).to.have.length(1);
     expect(relays.dueNacks(401)).to.deep.equal([]);
-    expect(relays.answered(9)).to.include(relay);
-    expect(relays.answered(9)).to.equal(undefined);
+    expect(relays.onResponse(9)).to.include(relay);
+    expect(relays.onResponse(9)).to.equal(undefined);
   });
 
   it("expire", () => {
     const relays = new Relays();
     relays.add(9, relay, { nackAt: 400, dropAt: 2_000 });
     relays.dueNacks(2_000);
-    expect(relays.answered(9)).to.equal(undefined);
+    expect(relays.onResponse(9)).to.equal(undefined);
     expect(relays.wakeAt).to.equal(Infinity);
   });
 });
@@ -215,9 +215,9 @@ describe("facts", () => {
         for (const [key, version, variant] of toFirst) first.learn(key, fact(version, variant));
         for (const [key, version, variant] of toSecond) second.learn(key, fact(version, variant));
         const { give, want } = first.compare(second.digests());
-        const given = give.map((key) => [key, first.all.get(key)!.bytes] as const);
+        const sent = give.map((key) => [key, first.all.get(key)!.bytes] as const);
         for (const key of want) first.learn(key, second.all.get(key)!.bytes);
-        for (const [key, bytes] of given) second.learn(key, bytes);
+        for (const [key, bytes] of sent) second.learn(key, bytes);
         expect(first.digests()).to.deep.equal(second.digests());
         expect(first.compare(second.digests())).to.deep.equal({ give: [], want: [] });
       }),

@@ -171,7 +171,7 @@ describe("encryption", () => {
   });
 
   const other = { id: 1, key: new Uint8Array(32).fill(9) };
-  const refused: [string, string, Sealing][] = [
+  const rejected: [string, string, Sealing][] = [
     [
       "another ring key of the same ID",
       "unopened",
@@ -194,7 +194,7 @@ describe("encryption", () => {
     ],
     ["another receiver", "unopened", new Sealing({ ...options, identity: identityNumber(3) })],
   ];
-  for (const [name, why, reader] of refused) {
+  for (const [name, why, reader] of rejected) {
     it(`does not decrypt for ${name}: ${why}`, () => {
       expect(reader.open(alice.seal(plain, identityNumber(2).nodeId))).to.have.property("why", why);
     });

@@ -39,7 +39,7 @@ export class Detector {
       const candidates = this.#core.self.hasLeft
         ? []
         : this.#core.table.reachable().map(({ nodeId }) => nodeId);
-      for (const action of this.#prober.step(now, candidates)) this.#act(action, now);
+      for (const action of this.#prober.step(now, candidates)) this.#execute(action, now);
     }
     for (const { origin, originAddress, originSequence } of this.#relays.dueNacks(now)) {
       this.#send(origin, { kind: "nack", sequence: originSequence }, originAddress);
@@ -52,8 +52,8 @@ export class Detector {
 
   /** Handles an ack to one of this node's pings. */
   acknowledged(sequence: number): void {
-    if (this.#prober.answered(sequence)) return;
-    const relay = this.#relays.answered(sequence);
+    if (this.#prober.onResponse(sequence)) return;
+    const relay = this.#relays.onResponse(sequence);
     if (relay) this.#send(relay.origin, { kind: "ack", sequence: relay.originSequence }, relay.originAddress);
   }
 
@@ -93,12 +93,12 @@ export class Detector {
     this.#send(request.target, { kind: "ping", sequence }, receiver.address);
   }
 
-  #act(action: ProbeAction, now: Instant): void {
+  #execute(action: ProbeAction, now: Instant): void {
     switch (action.kind) {
       case "ping":
         this.#pings = [...this.#pings, { ...action, at: now }].slice(-TIMED_PINGS);
         return this.#send(action.target, { kind: "ping", sequence: action.sequence });
-      case "ask-others":
+      case "probe-indirectly":
         return this.#requestIndirectProbes(action.target, action.sequence);
       case "unanswered":
         return this.#onUnanswered(action.target, now);
@@ -110,10 +110,10 @@ export class Detector {
   #requestIndirectProbes(target: NodeId, sequence: number): void {
     const { table, config, rng } = this.#core;
     const others = table.reachable().filter(({ nodeId, status }) => nodeId !== target && status === "alive");
-    const asked = shuffled(rng, others).slice(0, config.indirectProbes);
+    const relays = shuffled(rng, others).slice(0, config.indirectProbes);
     const address = withoutZone(table.get(target)?.address ?? "");
-    for (const { nodeId } of asked) this.#send(nodeId, { kind: "ping-request", sequence, target, address });
-    this.#prober.asked(asked.length);
+    for (const { nodeId } of relays) this.#send(nodeId, { kind: "ping-request", sequence, target, address });
+    this.#prober.onRelaysRequested(relays.length);
     const receiver = receiverOf(this.#core, target);
     if (receiver) sendTo(this.#core, { ...receiver, byStream: true }, { kind: "ping", sequence });
   }

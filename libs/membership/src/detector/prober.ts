@@ -6,8 +6,8 @@ import { ProbeOrder } from "./probe-order.ts";
 
 export type ProbeAction =
   | { readonly kind: "ping"; readonly target: NodeId; readonly sequence: number }
-  /** Request indirect probes of the target, then call {@link Prober.asked} with their number. */
-  | { readonly kind: "ask-others"; readonly target: NodeId; readonly sequence: number }
+  /** Request indirect probes of the target, then call {@link Prober.onRelaysRequested} with their number. */
+  | { readonly kind: "probe-indirectly"; readonly target: NodeId; readonly sequence: number }
   /** No direct or indirect ack arrived in time. */
   | { readonly kind: "unanswered"; readonly target: NodeId };
 
@@ -16,7 +16,7 @@ interface Probe {
   readonly sequence: number;
   /** When to request indirect probes. Undefined once they were requested. */
   indirectAt: Instant | undefined;
-  isAnswered: boolean;
+  hasResponse: boolean;
   relayCount: number;
   nackCount: number;
 }
@@ -61,25 +61,25 @@ export class Prober {
     const probe = this.#probe;
     if (probe?.indirectAt !== undefined && now >= probe.indirectAt) {
       probe.indirectAt = undefined;
-      if (!probe.isAnswered)
-        actions.push({ kind: "ask-others", target: probe.target, sequence: probe.sequence });
+      if (!probe.hasResponse)
+        actions.push({ kind: "probe-indirectly", target: probe.target, sequence: probe.sequence });
     }
     if (now < this.#nextAt) return actions;
-    if (probe && !probe.isAnswered) {
+    if (probe && !probe.hasResponse) {
       this.#lowerHealth(probe);
       actions.push({ kind: "unanswered", target: probe.target });
     }
     return [...actions, ...this.#startProbe(now, candidates)];
   }
 
-  asked(count: number): void {
+  onRelaysRequested(count: number): void {
     if (this.#probe) this.#probe.relayCount = count;
   }
 
   /** Handles an ack, and returns whether it belongs to the current probe. */
-  answered(sequence: number): boolean {
-    if (this.#probe?.sequence !== sequence || this.#probe.isAnswered) return false;
-    this.#probe.isAnswered = true;
+  onResponse(sequence: number): boolean {
+    if (this.#probe?.sequence !== sequence || this.#probe.hasResponse) return false;
+    this.#probe.hasResponse = true;
     this.#probe.indirectAt = undefined;
     this.#awareness.apply(-1);
     return true;
@@ -105,7 +105,7 @@ export class Prober {
     }
     const sequence = this.takeSequence();
     const indirectAt = now + this.#awareness.scale(this.#config.probeTimeoutMs);
-    this.#probe = { target, sequence, indirectAt, isAnswered: false, relayCount: 0, nackCount: 0 };
+    this.#probe = { target, sequence, indirectAt, hasResponse: false, relayCount: 0, nackCount: 0 };
     return [{ kind: "ping", target, sequence }];
   }
 

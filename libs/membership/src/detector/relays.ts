@@ -26,7 +26,7 @@ export class Relays {
   }
 
   /** Removes and returns the relay that an ack belongs to. */
-  answered(sequence: number): Relay | undefined {
+  onResponse(sequence: number): Relay | undefined {
     const relay = this.#pending.get(sequence);
     this.#pending.delete(sequence);
     return relay;

@@ -30,8 +30,8 @@ export class FrameReader {
   #frame: { readonly size: number; readonly port: number } | undefined;
   #hasValidPrefix = false;
 
-  constructor(refuses: (start: Uint8Array) => boolean) {
-    this.#rejects = refuses;
+  constructor(rejects: (start: Uint8Array) => boolean) {
+    this.#rejects = rejects;
   }
 
   /** Whether the prefix has arrived and passed the check. */

@@ -37,7 +37,7 @@ export class Exchange {
   readonly #introductions: Introductions;
   readonly #lag = new Lag();
   #regularAt: Instant;
-  /** No other seed is asked to introduce this node before this time, so that the first one can respond. */
+  /** No other seed gets a request to introduce this node before this time, so that the first one can respond. */
   #nextRequestAt: Instant = -Infinity;
   #extraAt: Instant | undefined;
   /** The cached hash and its inputs. It is needed often, and is slow with thousands of members. */
@@ -95,8 +95,8 @@ export class Exchange {
   }
 
   /** Records that an authentic message arrived from this address. */
-  answered(from: Address): void {
-    this.#seeds.answered(from);
+  onResponse(from: Address): void {
+    this.#seeds.onResponse(from);
   }
 
   /**
@@ -179,12 +179,12 @@ export class Exchange {
   /** Sends what the sender requested in its data message. Returns whether there was anything. */
   onData(
     sender: Receiver,
-    asked: Body & { readonly kind: "sync-data" },
+    request: Body & { readonly kind: "sync-data" },
     corrections: readonly Uint8Array[],
   ): boolean {
     const updates = [
-      ...this.#factUpdates(asked.facts),
-      ...asked.members.flatMap((nodeId) => this.#memberUpdates(nodeId)),
+      ...this.#factUpdates(request.facts),
+      ...request.members.flatMap((nodeId) => this.#memberUpdates(nodeId)),
     ];
     if (updates.length === 0) return false;
     this.#core.outbox.sendAll(sender, MORE_DATA, [...corrections, ...updates], MORE_DATA);

@@ -60,7 +60,7 @@ export class Seeds {
     this.#discoveredDials.add(nodeId, now);
   }
 
-  answered(address: Address): void {
+  onResponse(address: Address): void {
     this.#expected.delete(address);
     this.#expectedDials.remove(address);
   }
@@ -76,7 +76,7 @@ export class Seeds {
       const tries = this.#expectedDials.tries(address) - 1;
       const isExpected = nodeId === undefined || (this.#core.isAdmitted(nodeId) && this.#isMissed(nodeId));
       if (isExpected && !this.#isAbandoned(tries, false)) return [{ address, tries }];
-      this.answered(address);
+      this.onResponse(address);
       return [];
     });
   }

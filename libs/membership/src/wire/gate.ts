@@ -27,7 +27,7 @@ export type Rejected =
 export class Gate {
   readonly #sealing: Sealing;
   readonly #counters: MembershipCounters;
-  readonly #mayAct: MembershipRules["mayAct"];
+  readonly #mayProcess: MembershipRules["mayAct"];
   readonly #windows = new Map<NodeId, ReplayWindow>();
 
   constructor(
@@ -35,16 +35,16 @@ export class Gate {
     counters: MembershipCounters,
     { mayAct }: Pick<MembershipRules, "mayAct"> = SOUND_RULES,
   ) {
-    this.#mayAct = mayAct;
+    this.#mayProcess = mayAct;
     this.#sealing = sealing;
     this.#counters = counters;
   }
 
   /** Checks the first bytes. If they cannot belong to a message of this cluster, counts that and returns true. */
   screen(bytes: Uint8Array): boolean {
-    const refused = this.#sealing.screen(bytes);
-    if (refused) this.#reject(refused);
-    return refused !== undefined;
+    const rejected = this.#sealing.screen(bytes);
+    if (rejected) this.#reject(rejected);
+    return rejected !== undefined;
   }
 
   open(bytes: Uint8Array): Authenticated | Rejected {
@@ -52,7 +52,7 @@ export class Gate {
     if ("why" in opened) return this.#reject(opened);
     const { sender, bootCounter, sequence, plain } = opened;
     const isFresh = this.#windows.get(sender)?.isFresh(bootCounter, sequence) ?? true;
-    if (!this.#mayAct(isFresh)) return this.#reject({ why: "replayed" });
+    if (!this.#mayProcess(isFresh)) return this.#reject({ why: "replayed" });
     if (!opened.isGenuine()) return this.#reject({ why: "forged", sender });
     const message = decodeMessage(plain);
     return message ? { sender, message, bootCounter, sequence } : this.#reject({ why: "malformed" });
@@ -70,8 +70,8 @@ export class Gate {
     this.#windows.delete(nodeId);
   }
 
-  #reject(refused: Rejected): Rejected {
-    this.#counters[refused.why] += 1;
-    return refused;
+  #reject(rejected: Rejected): Rejected {
+    this.#counters[rejected.why] += 1;
+    return rejected;
   }
 }

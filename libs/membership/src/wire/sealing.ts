@@ -136,8 +136,8 @@ export class Sealing {
    * any cryptography, and nothing is parsed before decryption succeeds.
    */
   open(bytes: Uint8Array): OpenedMessage | Unopened {
-    const refused = this.screen(bytes);
-    if (refused) return refused;
+    const rejected = this.screen(bytes);
+    if (rejected) return rejected;
     const header = bytes.subarray(0, HEADER_BYTES);
     const view = new DataView(header.buffer, header.byteOffset, header.length);
     const sequence = view.getBigUint64(NONCE_AT + 4);
