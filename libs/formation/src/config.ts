@@ -17,7 +17,7 @@ export interface FormationConfig {
    * reboots.
    */
   readonly silentClusterMs: number;
-  /** How long founders wait for a DHCP lease if none of them has an IPv4 network or a configured address plan. */
+  /** How long initial members wait for a DHCP lease if none of them has an IPv4 network or a configured address plan. */
   readonly leaseWaitMs: number;
   /** Without `expect`: how long the set of candidates must be stable before genesis. */
   readonly stableViewMs: number;

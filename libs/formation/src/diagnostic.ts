@@ -8,7 +8,7 @@ export type Diagnostic =
   | { readonly kind: "duplicate-identity"; readonly nodeId: NodeId; readonly address: string }
   /** Another host runs with this node's identity, and this one has stopped. */
   | { readonly kind: "identity-yielded"; readonly address: string }
-  /** Candidates expect different numbers of founders. The larger number applies. */
+  /** Candidates expect different numbers of initial members. The larger number applies. */
   | { readonly kind: "expect-mismatch"; readonly own: number; readonly other: number }
   /** This node has no join key, so an administrator must approve it. */
   | { readonly kind: "no-join-key" }
@@ -23,7 +23,7 @@ export type Diagnostic =
   | { readonly kind: "initialiser-lost"; readonly initialiser: NodeId; readonly epoch: number }
   /** No address plan avoids the networks that the initial members are on. */
   | { readonly kind: "no-address-plan"; readonly reason: string }
-  /** The founders' config files have different address plans. */
+  /** The initial members' config files have different address plans. */
   | { readonly kind: "address-plan-conflict"; readonly plans: readonly string[] }
   /** None of the nodes that could bootstrap a cluster may run its control plane. */
   | { readonly kind: "no-eligible-server"; readonly isOptedOut: boolean }

@@ -218,9 +218,9 @@ export class Formation {
   }
 
   /** Runs a handler of untrusted bytes. Validation errors are counted. Any other error is a bug and is rethrown. */
-  #countingRejections(act: () => void): void {
+  #countingRejections(action: () => void): void {
     try {
-      act();
+      action();
     } catch (error) {
       if (!isValidationError(error)) throw error;
       this.#counters.refused += 1;

@@ -12,16 +12,16 @@ const PLAN = { mesh: "172.20.0.0/20", pods: "10.16.0.0/12", services: "172.21.0.
 const OTHER = { ...PLAN, mesh: "172.19.0.0/20" };
 
 /** Bootstraps a cluster in virtual time. */
-function found(founders: readonly TestNodeOptions[]) {
+function found(initialMembers: readonly TestNodeOptions[]) {
   const world = new World();
-  const nodes = founders.map((options) => world.add({ expect: founders.length, ...options }));
+  const nodes = initialMembers.map((options) => world.add({ expect: initialMembers.length, ...options }));
   world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined));
   const plan = nodes[0]!.formation.ledger!.genesis.payload.addressPlan;
   return { world, nodes, plan };
 }
 
 describe("the address plan of a new cluster", () => {
-  it("avoids a LAN whose lease reaches one founder late", () => {
+  it("avoids a LAN whose lease reaches one initial member late", () => {
     const lan = new Lan(3);
     const nodes = [1, 2, 3].map(() => lan.add({ lanSubnets: [] }));
     lan.run(8_000);
@@ -36,7 +36,7 @@ describe("the address plan of a new cluster", () => {
   });
 
   for (const count of [1, 3]) {
-    it(`is chosen after a bounded wait by ${count} founders with only link-local addresses`, () => {
+    it(`is chosen after a bounded wait by ${count} initial members with only link-local addresses`, () => {
       const { world, plan } = found(
         Array.from({ length: count }, () => ({ lanSubnets: ["169.254.0.0/16"] })),
       );
@@ -64,19 +64,19 @@ describe("the address plan of a new cluster", () => {
     const only = (options: TestNodeOptions) =>
       [0, 1, 2].map((one) => ({ lanSubnets: [], ...(one === at && options) }));
 
-    it(`does not wait if founder ${at} has a lease, and avoids its routes`, () => {
+    it(`does not wait if initial member ${at} has a lease, and avoids its routes`, () => {
       const { world, plan } = found(only({ lanSubnets: ["192.168.1.0/24"], routedSubnets: ["10.0.0.0/8"] }));
       expect(world.now).to.be.below(4_000);
       expect(plan.mesh).to.equal("172.30.0.0/16");
     });
 
-    it(`is the one that founder ${at} has in its config file, without waiting`, () => {
+    it(`is the one that initial member ${at} has in its config file, without waiting`, () => {
       const { world, plan } = found(only({ addressPlan: PLAN }));
       expect(world.now).to.be.below(4_000);
       expect(plan).to.deep.equal(PLAN);
     });
 
-    it(`is the most common one if founder ${at} has another, and the conflict is reported`, () => {
+    it(`is the most common one if initial member ${at} has another, and the conflict is reported`, () => {
       const { world, nodes, plan } = found(
         [0, 1, 2].map((one) => ({ addressPlan: one === at ? OTHER : PLAN })),
       );

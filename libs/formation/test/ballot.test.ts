@@ -7,7 +7,7 @@ import { SAFE_RULES } from "../src/rules.ts";
 
 const node = (number: number): NodeId => nodeIdOf(new Uint8Array(32).fill(number));
 const ballot = (round: number, proposer = 1) => ({ round, proposer: node(proposer) });
-const ask = (state: AcceptorState, request: Request) => respondToRequest(state, request, 3, SAFE_RULES);
+const respond = (state: AcceptorState, request: Request) => respondToRequest(state, request, 3, SAFE_RULES);
 const prepare = (round: number, proposer = 1): Request => ({
   kind: "prepare",
   ballot: ballot(round, proposer),
@@ -21,31 +21,31 @@ const accept = (round: number, value: number, proposer = 1): Request => ({
 
 describe("acceptor", () => {
   it("promises a higher ballot, and the same one again", () => {
-    const { state } = ask({}, prepare(1));
-    expect(ask(state, prepare(1)).answer.kind).to.equal("promise");
-    expect(ask(state, prepare(2)).answer.kind).to.equal("promise");
+    const { state } = respond({}, prepare(1));
+    expect(respond(state, prepare(1)).response.kind).to.equal("promise");
+    expect(respond(state, prepare(2)).response.kind).to.equal("promise");
   });
 
   it("rejects a lower ballot and reports the promised one", () => {
-    const { state } = ask({}, prepare(2));
-    expect(ask(state, prepare(1)).answer).to.deep.equal({
+    const { state } = respond({}, prepare(2));
+    expect(respond(state, prepare(1)).response).to.deep.equal({
       kind: "reject",
       ballot: ballot(1),
       promised: ballot(2),
     });
-    expect(ask(state, accept(1, 7)).answer.kind).to.equal("reject");
+    expect(respond(state, accept(1, 7)).response.kind).to.equal("reject");
   });
 
   it("orders equal rounds by proposer", () => {
-    const { state } = ask({}, prepare(1, 2));
-    expect(ask(state, prepare(1, 1)).answer.kind).to.equal("reject");
-    expect(ask(state, prepare(1, 3)).answer.kind).to.equal("promise");
+    const { state } = respond({}, prepare(1, 2));
+    expect(respond(state, prepare(1, 1)).response.kind).to.equal("reject");
+    expect(respond(state, prepare(1, 3)).response.kind).to.equal("promise");
   });
 
   it("reports its accepted value in the next promise", () => {
-    const { state } = ask({}, accept(1, 7));
-    const { answer } = ask(state, prepare(2));
-    expect(answer).to.deep.include({
+    const { state } = respond({}, accept(1, 7));
+    const { response } = respond(state, prepare(2));
+    expect(response).to.deep.include({
       kind: "promise",
       accepted: { ballot: ballot(1), value: Uint8Array.of(7) },
     });
@@ -104,14 +104,14 @@ describe("single-decree Paxos", () => {
             });
             proposals.set(proposer, proposal);
           }
-          const { state, answer } = respondToRequest(
+          const { state, response } = respondToRequest(
             acceptors[acceptor]!,
             proposal.request(false),
             COUNT,
             SAFE_RULES,
           );
           acceptors[acceptor] = state;
-          if (answer.kind !== "reject") proposal.count(node(acceptor + 1), answer);
+          if (response.kind !== "reject") proposal.count(node(acceptor + 1), response);
           if (proposal.value === undefined && proposal.hasPromises) {
             proposal.put(proposal.valueToKeep ?? Uint8Array.of(round));
           }

@@ -37,7 +37,7 @@ describe("genesis", () => {
     expect(holders.map(({ nodeId }) => nodeId)).to.deep.equal(servers);
   });
 
-  it("spreads the servers over the founders' configured zones", () => {
+  it("spreads the servers over the initial members' configured zones", () => {
     const world = new World();
     const zones = ["a", "a", "a", "a", "b", "c"];
     const nodes = zones.map((zone) => world.add({ expect: 6, zone }));
@@ -72,11 +72,11 @@ describe("genesis", () => {
       const world = new World();
       const member = world.add();
       world.runUntil(() => member.clusterId !== undefined, 90_000);
-      const applicant = world.add();
+      const joiner = world.add();
       world.run(DEFAULT_FORMATION_CONFIG.aloneMs);
-      expect(applicant.formation.stage).to.equal("applying");
+      expect(joiner.formation.stage).to.equal("applying");
       world.stop(member);
-      return { world, member, applicant };
+      return { world, member, applicant: joiner };
     };
 
     it("does not happen during a reboot of the only member", () => {
@@ -157,15 +157,15 @@ describe("genesis", () => {
 
   it("is not attempted by any number of nodes that find a cluster", () => {
     const world = new World();
-    const founders = [1, 2].map(() => world.add({ expect: 2 }));
-    world.runUntil(() => founders.every(({ clusterId }) => clusterId !== undefined), 10_000);
+    const initialMembers = [1, 2].map(() => world.add({ expect: 2 }));
+    world.runUntil(() => initialMembers.every(({ clusterId }) => clusterId !== undefined), 10_000);
     const late = [1, 2, 3].map(() => world.add({ expect: 2 }));
     world.run(30_000);
     expect(clustersOf(late)).to.deep.equal(new Set([undefined]));
     expect(late.map(({ formation }) => formation.stage)).to.deep.equal(["applying", "applying", "applying"]);
   });
 
-  it("gives each founder only its own secrets", () => {
+  it("gives each initial member only its own secrets", () => {
     const world = new World();
     const nodes = [1, 2].map(() => world.add({ expect: 2 }));
     world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined), 10_000);
@@ -220,7 +220,7 @@ describe("genesis", () => {
     expect(nodes[0]!.formation.candidateCount(world.now)).to.equal(2);
   });
 
-  it("does not happen if no address plan avoids the founders' networks", () => {
+  it("does not happen if no address plan avoids the initial members' networks", () => {
     const world = new World();
     const everything = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"];
     const node = world.add({ expect: 1, lanSubnets: [...everything, "0.0.0.0/0"] });
@@ -326,7 +326,7 @@ describe("a join request", () => {
     expect(newcomer.formation.ledger!.roster.indexOf(newcomer.nodeId)).to.equal(10);
   });
 
-  it("from a founder that lost its state restores its genesis secrets", () => {
+  it("from an initial member that lost its state restores its genesis secrets", () => {
     const world = new World();
     const members = cluster(world, 2);
     const server = members.find(({ store }) => store.state.authoritySeed)!;
@@ -406,8 +406,8 @@ describe("an outsider", () => {
           world.feed(node, { kind: "datagram", from: OUTSIDER, bytes });
       world.run(200);
     }
-    const [founded] = [...clustersOf(nodes)];
-    expect(founded).to.not.equal(undefined);
+    const [bootstrapped] = [...clustersOf(nodes)];
+    expect(bootstrapped).to.not.equal(undefined);
     expect(clustersOf(nodes).size).to.equal(1);
     expect(nodes.flatMap((node) => node.of("diagnostic"))).to.deep.equal([]);
     expect(nodes.flatMap((node) => node.of("send")).map(({ to }) => to)).to.not.include(OUTSIDER);
@@ -432,7 +432,7 @@ describe("an outsider", () => {
 });
 
 describe("bootstrap epochs", () => {
-  function founded(): { world: World; servers: TestNode[] } {
+  function bootstrapped(): { world: World; servers: TestNode[] } {
     const world = new World();
     const nodes = [1, 2, 3].map(() => world.add({ expect: 3 }));
     world.runUntil(() => nodes.every(({ clusterId }) => clusterId !== undefined), 10_000);
@@ -445,7 +445,7 @@ describe("bootstrap epochs", () => {
   const isEstablished = (node: TestNode): boolean => node.formation.ledger?.established !== undefined;
 
   it("start with the first server, and end once a majority has joined", () => {
-    const { world, servers } = founded();
+    const { world, servers } = bootstrapped();
     for (const server of servers) {
       expect(server.of("epoch")).to.deep.equal([
         { kind: "epoch", epoch: 0, initialiser: servers[0]!.nodeId },
@@ -463,7 +463,7 @@ describe("bootstrap epochs", () => {
   });
 
   it("continue with another initializer if the first fails, and the first follows when it returns", () => {
-    const { world, servers } = founded();
+    const { world, servers } = bootstrapped();
     const [first, second, third] = servers as [TestNode, TestNode, TestNode];
     world.stop(first);
     world.runUntil(() => second.formation.epoch?.epoch === 1 && third.formation.epoch?.epoch === 1, 30_000);
@@ -477,7 +477,7 @@ describe("bootstrap epochs", () => {
   });
 
   it("are not emitted again on a server that missed the established one", () => {
-    const { world, servers } = founded();
+    const { world, servers } = bootstrapped();
     const [first, second, third] = servers as [TestNode, TestNode, TestNode];
     world.stop(first);
     world.runUntil(() => second.formation.epoch?.epoch === 1 && third.formation.epoch?.epoch === 1, 30_000);
@@ -498,7 +498,7 @@ describe("bootstrap epochs", () => {
   });
 
   it("are blocked by a server that has joined, which reports the problem", () => {
-    const { world, servers } = founded();
+    const { world, servers } = bootstrapped();
     const [first, second, third] = servers as [TestNode, TestNode, TestNode];
     world.isLinked = (from, to) => from !== second || to !== first;
     world.feed(second, { kind: "joined", epoch: 0 });
@@ -509,7 +509,7 @@ describe("bootstrap epochs", () => {
   });
 
   it("never follow an established one", () => {
-    const { world, servers } = founded();
+    const { world, servers } = bootstrapped();
     for (const server of servers.slice(0, 2)) world.feed(server, { kind: "joined", epoch: 0 });
     world.runUntil(() => servers.every(isEstablished), 5_000);
     world.stop(servers[0]!);

@@ -178,8 +178,8 @@ class Model {
   /** A user creates an object, or deletes the last one. */
   use(at: number, isInUse: boolean): void {
     const { decision } = this.clusters[at]!;
-    const isRefused = decision?.kind === "dissolved" || this.#settled.has(decision?.id ?? "");
-    if (!isInUse || !isRefused) this.clusters[at] = { ...this.clusters[at]!, isInUse };
+    const isRejected = decision?.kind === "dissolved" || this.#settled.has(decision?.id ?? "");
+    if (!isInUse || !isRejected) this.clusters[at] = { ...this.clusters[at]!, isInUse };
   }
 
   settle(at: number): void {
@@ -248,13 +248,13 @@ describe("clusters with stale reports of each other", () => {
     fc.assert(
       fc.property(standings, events, (initial, happened) => {
         const model = new Model(initial);
-        const place = (number: number): number => number % initial.length;
+        const position = (number: number): number => number % initial.length;
         for (const [what, one, other] of happened) {
-          if (what.startsWith("hear")) model.deliverReport(place(one), place(other), what !== "hear");
-          else if (what === "act") model.act(place(one));
-          else if (what === "settle") model.settle(place(one));
-          else if (what === "use") model.use(place(one), other > 1);
-          else model.forget(place(one));
+          if (what.startsWith("hear")) model.deliverReport(position(one), position(other), what !== "hear");
+          else if (what === "act") model.act(position(one));
+          else if (what === "settle") model.settle(position(one));
+          else if (what === "use") model.use(position(one), other > 1);
+          else model.forget(position(one));
           expect(model.endsSomewhere, "a circle").to.equal(true);
         }
         for (let round = 0; round < 20; round += 1)

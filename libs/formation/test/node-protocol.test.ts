@@ -91,10 +91,10 @@ describe("node protocol", () => {
     lan.hasMulticast = false;
     const meeting = lan.add();
     const seeds = [meeting.address];
-    const founders = [meeting, lan.add({ seeds }), lan.add({ seeds })];
-    lan.runUntil(() => founders.every((node) => seesAll(node, 3)), 20_000);
+    const initialMembers = [meeting, lan.add({ seeds }), lan.add({ seeds })];
+    lan.runUntil(() => initialMembers.every((node) => seesAll(node, 3)), 20_000);
     const late = lan.add({ seeds });
-    const server = founders.find(({ protocol }) => protocol.authoritySeed !== undefined)!;
+    const server = initialMembers.find(({ protocol }) => protocol.authoritySeed !== undefined)!;
     lan.runUntil(() => server.of("application").length > 0, 10_000);
     lan.feed(server, { kind: "admit", nodeId: late.nodeId, index: 7 });
     lan.runUntil(() => lan.nodes.every((node) => seesAll(node, 4)), 20_000);
@@ -115,15 +115,15 @@ describe("node protocol", () => {
   it("rejects irrelevant messages by their first bytes", () => {
     const { lan, nodes } = formed(2);
     const [node] = nodes as [ProtocolNode];
-    const heard: Uint8Array[] = [];
-    lan.onSend = (bytes) => heard.push(bytes.subarray(0, 128));
+    const received: Uint8Array[] = [];
+    lan.onSend = (bytes) => received.push(bytes.subarray(0, 128));
     lan.run(10_000);
     const stranger = new Lan(3).add();
     lan.feed(stranger, { kind: "wake" });
-    const refusedBy = ({ protocol }: ProtocolNode): ReadonlySet<number | undefined> =>
-      new Set(heard.filter((start) => protocol.refuses(start)).map(([kind]) => kind));
-    expect(refusedBy(node)).to.deep.equal(new Set());
-    expect(refusedBy(stranger), "gossip means nothing to it").to.deep.equal(new Set([2]));
+    const rejectedBy = ({ protocol }: ProtocolNode): ReadonlySet<number | undefined> =>
+      new Set(received.filter((start) => protocol.refuses(start)).map(([kind]) => kind));
+    expect(rejectedBy(node)).to.deep.equal(new Set());
+    expect(rejectedBy(stranger), "gossip means nothing to it").to.deep.equal(new Set([2]));
     for (const start of [new Uint8Array(128), new Uint8Array(128).fill(1), new Uint8Array(128).fill(2)])
       expect(node.protocol.refuses(start)).to.equal(true);
   });
@@ -197,7 +197,7 @@ describe("node protocol", () => {
 describe("wall clocks", () => {
   const HOUR_MS = 3_600_000;
   /** Bootstraps three nodes, admits a fourth and restarts one. Returns the time at which each step finished. */
-  function history(aheadMs: readonly [number, number, number, number]): readonly number[] {
+  function run(aheadMs: readonly [number, number, number, number]): readonly number[] {
     const lan = new Lan(3);
     const nodes = aheadMs.slice(0, 3).map((clockAheadMs) => lan.add({ clockAheadMs }));
     lan.runUntil(() => nodes.every((node) => seesAll(node, 3)), 20_000);
@@ -216,9 +216,9 @@ describe("wall clocks", () => {
   }
 
   it("affect nothing, even if they differ by an hour or by decades", () => {
-    const inStep = history([0, 0, 0, 0]);
-    expect(history([HOUR_MS, 0, -HOUR_MS, HOUR_MS])).to.deep.equal(inStep);
-    expect(history([-1_699_999_990_000, 0, 40 * 365 * 24 * HOUR_MS, -HOUR_MS])).to.deep.equal(inStep);
+    const inStep = run([0, 0, 0, 0]);
+    expect(run([HOUR_MS, 0, -HOUR_MS, HOUR_MS])).to.deep.equal(inStep);
+    expect(run([-1_699_999_990_000, 0, 40 * 365 * 24 * HOUR_MS, -HOUR_MS])).to.deep.equal(inStep);
   });
 });
 

@@ -27,7 +27,7 @@ describe("a revocation among members", () => {
         !protocol.roster!.isAdmitted(gone.nodeId) &&
         !protocol.members().some(({ nodeId }) => nodeId === gone.nodeId),
     );
-  const isSilent = ({ effects }: ProtocolNode, since: number): boolean =>
+  const isIdle = ({ effects }: ProtocolNode, since: number): boolean =>
     effects.slice(since).every(({ kind }) => kind !== "send" && kind !== "multicast");
 
   it("removes the node everywhere within seconds, and the node stops sending permanently", () => {
@@ -39,7 +39,7 @@ describe("a revocation among members", () => {
     expect(gone.protocol.members()).to.deep.equal([]);
     const since = gone.effects.length;
     lan.run(20_000);
-    expect(isSilent(gone, since)).to.equal(true);
+    expect(isIdle(gone, since)).to.equal(true);
     expect(isGoneFor(gone, [server, third])).to.equal(true);
   });
 
@@ -56,7 +56,7 @@ describe("a revocation among members", () => {
     lan.run(10_000);
     expect(isGoneFor(gone, [server, third])).to.equal(true);
     expect(gone.protocol.status.isRevoked).to.equal(true);
-    expect(isSilent(gone, since)).to.equal(true);
+    expect(isIdle(gone, since)).to.equal(true);
     expect(gone.of("diagnostic")).to.have.length(2);
     expect(gone.of("epoch"), "a former server gets no epoch effect").to.have.length(epochs);
     expect(server.protocol.members().filter(({ status }) => status === "alive")).to.have.length(2);
@@ -103,14 +103,14 @@ describe("a revocation among members", () => {
       { clusterId: clusterId!, nodeId: third.nodeId, revokedAt: 1, retiredJoinKeys: [] },
       authority,
     );
-    const hearFrom = ({ identity, address }: ProtocolNode): boolean => {
+    const receiveFrom = ({ identity, address }: ProtocolNode): boolean => {
       const bytes = frame(signNotice(forged, identity));
       lan.feed(third, { kind: "datagram", from: address, bytes });
       return third.protocol.status.isRevoked;
     };
-    expect(hearFrom(gone)).to.equal(false);
+    expect(receiveFrom(gone)).to.equal(false);
     expect(third.of("diagnostic")).to.deep.equal([]);
-    expect(hearFrom(server)).to.equal(true);
+    expect(receiveFrom(server)).to.equal(true);
   });
 
   describe("of a server that still has the authority key", () => {
@@ -227,11 +227,11 @@ describe("a join request after a revocation", () => {
     expect(newcomer.clusterId).to.equal(undefined);
   });
 
-  const applicants = [
+  const joiners = [
     { name: "that was retired needs approval", retiredJoinKeys: [OLD_KEY], hasJoinKey: false },
     { name: "that was not retired is admitted automatically", retiredJoinKeys: [], hasJoinKey: true },
   ];
-  for (const { name, retiredJoinKeys, hasJoinKey } of applicants) {
+  for (const { name, retiredJoinKeys, hasJoinKey } of joiners) {
     it(`with a join key ${name}`, () => {
       const world = new World();
       const server = cluster(world);

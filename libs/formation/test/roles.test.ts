@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { Lan, type ProtocolNode } from "./support/protocols.ts";
 
-/** Returns three founding servers that see each other. */
+/** Returns three initial servers that see each other. */
 function cluster(): { lan: Lan; nodes: [ProtocolNode, ProtocolNode, ProtocolNode] } {
   const lan = new Lan(3);
   const nodes = [lan.add(), lan.add(), lan.add()] as [ProtocolNode, ProtocolNode, ProtocolNode];

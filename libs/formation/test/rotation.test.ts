@@ -66,10 +66,10 @@ describe("gossip key rotation", () => {
     lan.feed(server, { kind: "rotate-ring-key" });
     lan.runUntil(() => haveRotated(nodes), 10_000);
     lan.run(2_000);
-    const held = nodes.map(({ protocol }) =>
+    const keyrings = nodes.map(({ protocol }) =>
       protocol.members().map((member) => member.description?.ringKeyId),
     );
-    expect(held).to.deep.equal(Array(3).fill(Array(3).fill(sealing(server))));
+    expect(keyrings).to.deep.equal(Array(3).fill(Array(3).fill(sealing(server))));
   });
 
   it("is ignored on a worker", () => {
@@ -91,10 +91,10 @@ describe("gossip key rotation", () => {
 
   it("does not wait forever for a member that cannot receive the key", () => {
     const { lan, nodes, server } = formed(4);
-    const silent = nodes.find((node) => node !== server)!;
-    lan.isReached = (_from, to) => to !== silent;
+    const unresponsive = nodes.find((node) => node !== server)!;
+    lan.isReached = (_from, to) => to !== unresponsive;
     lan.feed(server, { kind: "rotate-ring-key" });
-    lan.runUntil(() => haveRotated(nodes.filter((node) => node !== silent)), 40_000);
+    lan.runUntil(() => haveRotated(nodes.filter((node) => node !== unresponsive)), 40_000);
   });
 
   for (const hasMulticast of [true, false]) {

@@ -6,7 +6,7 @@ import { unframe } from "../src/records/frame.ts";
 import { Lan } from "./support/protocols.ts";
 import { JOIN_KEY, World } from "./support/world.ts";
 
-/** Returns the positions of the servers among the founders, the initializer first. */
+/** Returns the positions of the servers among the initial members, the initializer first. */
 function serversOf(limits: readonly string[][]) {
   const world = new World();
   const nodes = limits.map((serverLimits) => world.add({ expect: limits.length, serverLimits }));
@@ -16,11 +16,11 @@ function serversOf(limits: readonly string[][]) {
 }
 
 describe("the servers of a new cluster", () => {
-  it("are the best founders", () => {
+  it("are the best initial members", () => {
     expect(serversOf([["low-memory"], ["slow-disk"], ["opted-out"], ["wifi"], []])).to.deep.equal([4, 3, 1]);
   });
 
-  it("are fewer if too few founders are eligible", () => {
+  it("are fewer if too few initial members are eligible", () => {
     expect(serversOf([["insufficient-memory"], ["wifi"], []])).to.deep.equal([2]);
   });
 
@@ -51,7 +51,7 @@ describe("the servers of a new cluster", () => {
     expect(new JoinKey(JOIN_KEY).isMac(mac, "beacon", signer, encodeCbor(known))).to.equal(true);
   });
 
-  it("are replaced when unfit, which founders announce after a restart too", () => {
+  it("are replaced when unfit, which initial members announce after a restart too", () => {
     const lan = new Lan(1);
     const node = lan.add();
     lan.runUntil(() => node.protocol.genesis !== undefined);

@@ -58,8 +58,8 @@ export class Admitter {
 
   /** Handles a join request from the LAN. Throws a RecordError or SealError if it is invalid. */
   receive(bytes: Uint8Array, from: Address, now: Instant): void {
-    const applicant = unsealJoinRequest(bytes, this.#context.sealing);
-    this.#consider(applicant, { address: from, via: undefined }, now);
+    const request = unsealJoinRequest(bytes, this.#context.sealing);
+    this.#consider(request, { address: from, via: undefined }, now);
   }
 
   /** Handles a join request that another member relayed. */
@@ -155,14 +155,14 @@ export class Admitter {
       revocations: store.state.revocations,
     };
     const joinKey = request.joinKey ?? joinKeys.newest;
-    const answer = sealJoinResponse(content, request, { identity, rng, joinKey });
-    if (via === undefined) emit({ kind: "send", to: address, bytes: frame(answer) });
+    const response = sealJoinResponse(content, request, { identity, rng, joinKey });
+    if (via === undefined) emit({ kind: "send", to: address, bytes: frame(response) });
     else
       emit({
         kind: "send-to-member",
         to: via,
         topic: "formation/answer",
-        body: encodeCbor({ answer, address }),
+        body: encodeCbor({ answer: response, address }),
       });
   }
 }

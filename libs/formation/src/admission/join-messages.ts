@@ -33,7 +33,7 @@ export type JoinRequest = z.infer<typeof JoinRequest>;
 export const JoinResponse = z.object({
   nonce: Bytes,
   genesis: Bytes,
-  /** Absent for a founder. */
+  /** Absent for an initial member. */
   admission: Bytes.optional(),
   ringKeys: z.array(RingKey).min(1),
   ringRecords: z.array(Bytes),

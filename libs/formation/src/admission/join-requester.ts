@@ -82,9 +82,9 @@ export class JoinRequester {
     const genesis = openGenesis(response.genesis);
     const known = store.state.genesis;
     if (known && clusterIdOf(known) !== genesis.clusterId) return undefined;
-    const isFounder = genesis.payload.founders.some(({ nodeId }) => nodeId === identity.nodeId);
+    const isInitialMember = genesis.payload.founders.some(({ nodeId }) => nodeId === identity.nodeId);
     const authority = { clusterId: genesis.clusterId, authorityKey: genesis.payload.authorityKey };
-    if (!isFounder) {
+    if (!isInitialMember) {
       if (!response.admission) return undefined;
       if (openAdmission(response.admission, authority).payload.nodeId !== identity.nodeId) return undefined;
     }

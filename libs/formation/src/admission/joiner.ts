@@ -79,13 +79,13 @@ export class Joiner {
   #learnGenesis(bytes: Uint8Array, now: Instant): void {
     const { store, identity, dissolutions } = this.#context;
     const genesis = openGenesis(bytes);
-    // A member that has missed the dissolution still announces the cluster to its founders.
+    // A member that has missed the dissolution still announces the cluster to its initial members.
     if (dissolutions.of(genesis.clusterId)) return;
     if (store.state.genesis && !equalBytes(store.state.genesis, bytes)) {
       return diagnose(this.#context, { kind: "other-cluster", clusterId: genesis.clusterId }, now);
     }
     if (this.#hasJoined) return;
-    // Store it even if this node is not a founder, so that it never bootstraps another cluster.
+    // Store it even if this node is not an initial member, so that it never bootstraps another cluster.
     if (!store.state.genesis) store.change({ genesis: bytes });
     if (!genesis.payload.founders.some(({ nodeId }) => nodeId === identity.nodeId)) return;
     const secrets = this.#openSecrets(genesis, now);
@@ -104,7 +104,7 @@ export class Joiner {
     const admitted = this.#requester.receive(record, from);
     if (!admitted) return;
     const { genesis, admission, ring, revocations } = admitted;
-    // A founder that gets the genesis record in a join response still receives its secrets from it.
+    // An initial member that gets the genesis record in a join response still receives its secrets from it.
     const authoritySeed = admission ? undefined : this.#openSecrets(genesis, now)?.authoritySeed;
     this.#context.store.change({
       ...(authoritySeed && { authoritySeed }),
@@ -129,7 +129,7 @@ export class Joiner {
     store.forgetCluster();
   }
 
-  /** Decrypts this founder's secrets. Returns undefined if its sealing key has changed. */
+  /** Decrypts this initial member's secrets. Returns undefined if its sealing key has changed. */
   #openSecrets(genesis: Genesis, now: Instant): FounderSecrets | undefined {
     const { identity, sealing } = this.#context;
     try {

@@ -48,8 +48,8 @@ export class BeaconResponder {
     }
     if (!beacons.mayRespond(beacon, others.length, now)) return;
     if (isMember) return this.notify(beacon.nodeId, from);
-    const isFounder = ledger.roster.isFounder(beacon.nodeId) && ledger.roster.isAdmitted(beacon.nodeId);
-    if (isFounder && beacon.standing === "same-key") genesisBallot.announce(from, ledger.genesis.bytes);
+    const isInitialMember = ledger.roster.isFounder(beacon.nodeId) && ledger.roster.isAdmitted(beacon.nodeId);
+    if (isInitialMember && beacon.standing === "same-key") genesisBallot.announce(from, ledger.genesis.bytes);
     beacons.respond(from, beacon.tag);
     // It may be waiting for a cluster that has dissolved.
     if (beacon.standing === "same-key")

@@ -11,7 +11,7 @@ import type { Ledger } from "../records/ledger.ts";
 const RESPONDERS = 3;
 /** The minimum interval between responses to one node. */
 const RESPONSE_INTERVAL_MS = 1_500;
-const MAX_ANSWERED = 5_000;
+const MAX_RESPONSE_TIMES = 5_000;
 /** Shorter than the lifetime of a diagnostic, and longer than neighbors remember a contested identity. */
 const YIELDED_BEACON_MS = 45_000;
 
@@ -20,7 +20,7 @@ export class BeaconSender {
   /** A random ID for this start of the process. */
   readonly instance: Uint8Array;
   readonly #context: FormationContext;
-  readonly #answered = new Map<NodeId, Instant>();
+  readonly #respondedAt = new Map<NodeId, Instant>();
   #sequence = 0;
   #sendAt: Instant;
   #ledger: Ledger | undefined;
@@ -65,9 +65,9 @@ export class BeaconSender {
   /** Whether this node is one of the few that respond to this beacon. */
   mayRespond({ nodeId, isDirect }: ReceivedBeacon, otherMembers: number, now: Instant): boolean {
     if (!isDirect && this.#context.rng.fraction() >= RESPONDERS / (otherMembers + 1)) return false;
-    if (now - (this.#answered.get(nodeId) ?? -Infinity) < RESPONSE_INTERVAL_MS) return false;
-    if (this.#answered.size >= MAX_ANSWERED) this.#answered.clear();
-    this.#answered.set(nodeId, now);
+    if (now - (this.#respondedAt.get(nodeId) ?? -Infinity) < RESPONSE_INTERVAL_MS) return false;
+    if (this.#respondedAt.size >= MAX_RESPONSE_TIMES) this.#respondedAt.clear();
+    this.#respondedAt.set(nodeId, now);
     return true;
   }
 

@@ -14,7 +14,7 @@ import { isUsableAgreementKey } from "../records/usable-key.ts";
 const DIRECT_RECIPIENTS = 64;
 /** The minimum interval between responses to one member, including notices that it is behind. */
 const RESPONSE_INTERVAL_MS = 500;
-const MAX_ANSWERED = 5_000;
+const MAX_RESPONSE_TIMES = 5_000;
 
 /** A message that could not be decrypted because its key is missing. None of these fields is authenticated. */
 export interface MissingKey {
@@ -41,7 +41,7 @@ export class KeyRingManager {
   readonly #sendBeacon: (address: Address) => void;
   /** Sends a revoked node its revocation. */
   readonly #notify: (nodeId: NodeId, address: Address) => void;
-  readonly #answered = new Map<NodeId, Instant>();
+  readonly #respondedAt = new Map<NodeId, Instant>();
   #announced: KeyRing;
   #retireAt: Instant;
 
@@ -188,9 +188,9 @@ export class KeyRingManager {
   }
 
   #mayRespond(nodeId: NodeId, now: Instant): boolean {
-    if (now - (this.#answered.get(nodeId) ?? -Infinity) < RESPONSE_INTERVAL_MS) return false;
-    if (this.#answered.size >= MAX_ANSWERED) this.#answered.clear();
-    this.#answered.set(nodeId, now);
+    if (now - (this.#respondedAt.get(nodeId) ?? -Infinity) < RESPONSE_INTERVAL_MS) return false;
+    if (this.#respondedAt.size >= MAX_RESPONSE_TIMES) this.#respondedAt.clear();
+    this.#respondedAt.set(nodeId, now);
     return true;
   }
 }

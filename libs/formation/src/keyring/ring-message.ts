@@ -23,7 +23,7 @@ export const RingRequest = z.object({
   sealingKey: bytesOf(32),
   /** The sender's newest key. */
   newest: RingKeyId,
-  /** The sender's admission record. Absent for a founder. */
+  /** The sender's admission record. Absent for an initial member. */
   admission: Bytes.optional(),
 });
 export type RingRequest = z.infer<typeof RingRequest>;

@@ -45,12 +45,12 @@ export function planMerger({ own, others, isSettled, isGivenUp }: MergerObserved
     .toSorted(compareClusterReports);
   if (first && !own.isInUse && compareClusterReports(first, own) < 0)
     return planYielding(decision, first, isSettled);
-  const asking = living.flatMap(({ clusterId, decision: asked }) =>
-    asked?.kind === "yields" && asked.other === own.clusterId
-      ? [{ other: clusterId, answers: asked.id }]
+  const requests = living.flatMap(({ clusterId, decision: request }) =>
+    request?.kind === "yields" && request.other === own.clusterId
+      ? [{ other: clusterId, answers: request.id }]
       : [],
   );
-  const unanswered = asking.find(
+  const unanswered = requests.find(
     ({ answers }) => !(decision?.kind === "stays" && decision.answers === answers),
   );
   if (unanswered) return { kind: "stay", ...unanswered };
@@ -59,11 +59,11 @@ export function planMerger({ own, others, isSettled, isGivenUp }: MergerObserved
 
 function planYielding(
   decision: MergerDecision | undefined,
-  { clusterId, decision: answer }: ClusterReportPayload,
+  { clusterId, decision: response }: ClusterReportPayload,
   isSettled: boolean,
 ): MergerStep {
   if (decision?.kind !== "yields" || decision.other !== clusterId) return { kind: "yield", to: clusterId };
-  const isAgreed = answer?.kind === "stays" && answer.answers === decision.id;
+  const isAgreed = response?.kind === "stays" && response.answers === decision.id;
   return isAgreed && isSettled ? { kind: "dissolve", into: clusterId } : WAIT;
 }
 

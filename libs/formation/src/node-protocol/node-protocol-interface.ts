@@ -114,7 +114,7 @@ export type NodeProtocolInput =
    * nothing afterwards. A new one that is created from the persisted state joins another cluster.
    */
   | { readonly kind: "forget-cluster" }
-  /** On a founding server: this node's etcd is a voter of the cluster that was initialized in this epoch. */
+  /** On an initial server: this node's etcd is a voter of the cluster that was initialized in this epoch. */
   | { readonly kind: "joined"; readonly epoch: number }
   | { readonly kind: "send-message"; readonly to: NodeId; readonly topic: string; readonly body: Uint8Array }
   | { readonly kind: "publish-fact"; readonly key: string; readonly bytes: Uint8Array }
@@ -140,7 +140,7 @@ export type NodeProtocolEffect =
   /** On a server: a node requests to join. Respond with an `admit` input immediately, later or never. */
   | { readonly kind: "application"; readonly applicant: JoiningNode }
   /**
-   * On a founding server: `initialiser` must initialize Kubernetes in `epoch`. Wipe anything from a lower
+   * On an initial server: `initialiser` must initialize Kubernetes in `epoch`. Wipe anything from a lower
    * epoch. Emitted again after a restart, until the cluster is established.
    */
   | { readonly kind: "epoch"; readonly epoch: number; readonly initialiser: NodeId }

@@ -70,7 +70,7 @@ export class BallotRunner {
         if (!this.#options.mayVote()) return;
         this.#noteRound(message.ballot);
         this.#yieldTo(message, now);
-        return this.#answer(from, message);
+        return this.#respond(from, message);
       case "promise":
       case "accepted":
         if (this.#isCurrent(message.ballot)) this.#proposal?.count(from, message);
@@ -85,19 +85,19 @@ export class BallotRunner {
     }
   }
 
-  drive(now: Instant, turn: ProposerPriority): void {
+  drive(now: Instant, priority: ProposerPriority): void {
     if (!this.#options.mayVote()) return this.stop();
     if (this.#proposal) {
       if (now >= this.#startedAt + this.#options.config.ballotTimeoutMs) return this.#abandon(now);
       if (now >= this.#resendAt) this.#sendRequests(now);
       return this.#advance(now);
     }
-    if (turn === "none") {
+    if (priority === "none") {
       this.#proposeAt = undefined;
       return;
     }
     const { config, rng } = this.#options;
-    this.#proposeAt ??= turn === "first" ? now : now + config.ballotBackoffMs * (0.5 + rng.fraction());
+    this.#proposeAt ??= priority === "first" ? now : now + config.ballotBackoffMs * (0.5 + rng.fraction());
     if (now >= this.#proposeAt) this.#start(now);
   }
 
@@ -127,19 +127,20 @@ export class BallotRunner {
     if (!proposal) return;
     this.#resendAt = now + config.ballotResendMs;
     const request = proposal.request(this.hasAccepted);
-    if (!proposal.isAnsweredBy(self)) {
-      const answer = this.#vote(request);
-      if (answer.kind === "reject") return this.#abandon(now);
-      proposal.count(self, answer);
+    if (!proposal.hasResponseFrom(self)) {
+      const response = this.#vote(request);
+      if (response.kind === "reject") return this.#abandon(now);
+      proposal.count(self, response);
     }
-    for (const target of targets()) if (!proposal.isAnsweredBy(target)) send(target, request);
+    for (const target of targets()) if (!proposal.hasResponseFrom(target)) send(target, request);
   }
 
   #advance(now: Instant): void {
     const proposal = this.#proposal;
     if (!proposal || !this.#options.mayVote()) return;
     if (proposal.value === undefined) {
-      if (!proposal.hasPromises || !(this.#isAnsweredByAll(proposal) || now >= this.#quorumWaitUntil)) return;
+      if (!proposal.hasPromises || !(this.#haveAllResponded(proposal) || now >= this.#quorumWaitUntil))
+        return;
       const value = proposal.valueToKeep ?? this.#options.chooseValue(proposal.promisers);
       if (value === undefined) return this.#abandon(now);
       proposal.put(value);
@@ -153,8 +154,8 @@ export class BallotRunner {
   }
 
   /** Whether every known voter has promised. More responses give a safer estimate of the electorate. */
-  #isAnsweredByAll(proposal: Proposal): boolean {
-    return this.#options.targets().every((target) => proposal.isAnsweredBy(target));
+  #haveAllResponded(proposal: Proposal): boolean {
+    return this.#options.targets().every((target) => proposal.hasResponseFrom(target));
   }
 
   get #quorumWaitUntil(): Instant {
@@ -170,16 +171,16 @@ export class BallotRunner {
     this.#proposeAt = now + longest * (0.1 + 0.9 * rng.fraction());
   }
 
-  #answer(from: NodeId, request: Request): void {
+  #respond(from: NodeId, request: Request): void {
     this.#options.send(from, this.#vote(request));
   }
 
-  #vote(request: Request): ReturnType<typeof respondToRequest>["answer"] {
+  #vote(request: Request): ReturnType<typeof respondToRequest>["response"] {
     const { load, save, electorate, rules } = this.#options;
     const before = load();
-    const { state, answer } = respondToRequest(before, request, electorate(), rules);
+    const { state, response } = respondToRequest(before, request, electorate(), rules);
     if (state !== before) save(state);
-    return answer;
+    return response;
   }
 
   /** Backs off so that another proposer with a higher ballot has time to finish. */

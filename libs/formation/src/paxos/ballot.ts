@@ -23,24 +23,24 @@ export function respondToRequest(
   request: Request,
   electorate: number,
   rules: FormationRules,
-): { readonly state: AcceptorState; readonly answer: BallotResponse } {
+): { readonly state: AcceptorState; readonly response: BallotResponse } {
   const { ballot } = request;
   switch (request.kind) {
     case "prepare": {
       if (!rules.mayPromise(state, ballot))
-        return { state, answer: rejection(ballot, state.promised ?? ballot) };
+        return { state, response: rejection(ballot, state.promised ?? ballot) };
       const { accepted } = state;
       return {
         state: { ...state, promised: ballot },
-        answer: { kind: "promise", ballot, electorate, ...(accepted && { accepted }) },
+        response: { kind: "promise", ballot, electorate, ...(accepted && { accepted }) },
       };
     }
     case "accept": {
       if (!rules.mayAccept(state, ballot))
-        return { state, answer: rejection(ballot, state.promised ?? ballot) };
+        return { state, response: rejection(ballot, state.promised ?? ballot) };
       return {
         state: { promised: ballot, accepted: { ballot, value: request.value } },
-        answer: { kind: "accepted", ballot, electorate },
+        response: { kind: "accepted", ballot, electorate },
       };
     }
     default:
@@ -91,15 +91,15 @@ export class Proposal {
   }
 
   /** Whether `nodeId` has responded to the current request. */
-  isAnsweredBy(nodeId: NodeId): boolean {
+  hasResponseFrom(nodeId: NodeId): boolean {
     return this.#value === undefined ? this.#promises.has(nodeId) : this.#accepts.has(nodeId);
   }
 
-  count(from: NodeId, answer: Extract<BallotResponse, { kind: "promise" | "accepted" }>): void {
+  count(from: NodeId, response: Extract<BallotResponse, { kind: "promise" | "accepted" }>): void {
     // A larger reported electorate raises the quorum of both phases.
-    this.#electorate = Math.max(this.#electorate, answer.electorate);
-    if (answer.kind === "accepted") this.#accepts.add(from);
-    else if (this.#value === undefined) this.#promises.set(from, answer.accepted);
+    this.#electorate = Math.max(this.#electorate, response.electorate);
+    if (response.kind === "accepted") this.#accepts.add(from);
+    else if (this.#value === undefined) this.#promises.set(from, response.accepted);
   }
 
   /** Sets the value and starts the accept phase. */

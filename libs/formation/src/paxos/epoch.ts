@@ -12,7 +12,7 @@ import { Epoch } from "../state.ts";
 /*
  * Chooses the server that initializes Kubernetes. The genesis record names the one for bootstrap epoch 0. If
  * it fails before a majority of the servers has joined it, the others choose another for epoch 1, and so on.
- * Each epoch is one Paxos instance among the founding servers.
+ * Each epoch is one Paxos instance among the initial servers.
  *
  * At most one epoch is ever established:
  *
@@ -98,7 +98,7 @@ export class EpochBallot {
     this.#count();
   }
 
-  /** Handles a message from another founding server, authenticated by membership. */
+  /** Handles a message from another initial server, authenticated by membership. */
   receive(from: NodeId, body: Uint8Array, now: Instant): void {
     this.#now = now;
     const parsed = EpochMessage.safeParse(decodeCbor(body));
@@ -132,7 +132,7 @@ export class EpochBallot {
     const isRequest = message.kind === "prepare" || message.kind === "accept";
     if (isRequest && !this.#mayVote(epoch)) return this.#send(from, this.#ownReport());
     // A server that cannot reach the initializer must not replace it while this server still can.
-    if (message.kind === "prepare" && !message.isCompletion && !this.#isInitialiserLost) return;
+    if (message.kind === "prepare" && !message.isCompletion && !this.#hasInitializerFailed) return;
     this.#runnerOf(epoch).receive(from, message, this.#now);
   }
 
@@ -145,13 +145,13 @@ export class EpochBallot {
     if (!current) return "none";
     const next = current.epoch + 1;
     if (!this.#mayVote(next)) {
-      if (this.#isInitialiserLost) this.#warnOfLoss(current, joined, now);
+      if (this.#hasInitializerFailed) this.#warnOfLoss(current, joined, now);
       return "none";
     }
     // After voting, this server may not join the current epoch, so it must complete the vote.
     const hasVoted = ballots.some(([epoch, { accepted }]) => epoch === next && accepted !== undefined);
     if (hasVoted) return "later";
-    if (!this.#isInitialiserLost) return "none";
+    if (!this.#hasInitializerFailed) return "none";
     const alive = this.#servers.filter((server) => this.#isSelf(server) || this.#isAlive(server));
     return alive[0] !== undefined && this.#isSelf(alive[0]) ? "first" : "later";
   }
@@ -231,7 +231,7 @@ export class EpochBallot {
     return this.#seenAliveAt.get(nodeId) === this.#now;
   }
 
-  get #isInitialiserLost(): boolean {
+  get #hasInitializerFailed(): boolean {
     const { current } = this.#state;
     if (!current || this.#isSelf(current.initialiser)) return false;
     const seenAt = this.#seenAliveAt.get(current.initialiser) ?? this.#now;

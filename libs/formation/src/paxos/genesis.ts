@@ -23,7 +23,7 @@ import {
   configuredPlans,
   initialAddressPlan,
   needsLease,
-  type FounderNetworks,
+  type InitialMemberNetworks,
 } from "./initial-address-plan.ts";
 import { diagnose, type FormationContext } from "../context.ts";
 import { frame } from "../records/frame.ts";
@@ -137,7 +137,7 @@ export class GenesisBallot {
     const nodeId = nodeIdOf(signer);
     if (neighbours.isContested(nodeId)) return;
     const { genesis } = store.state;
-    // After the decision, respond with its result. The sender is a founder that was offline, or a node that
+    // After the decision, respond with its result. The sender is an initial member that was offline, or a node that
     // came too late.
     if (genesis)
       return message.kind === "prepare" || message.kind === "accept"
@@ -194,7 +194,7 @@ export class GenesisBallot {
     );
   }
 
-  /** Whether all expected founders are present. */
+  /** Whether all expected initial members are present. */
   #isComplete(now: Instant): boolean {
     if (!this.#hasEligibleServer(now)) return false;
     const count = this.candidates(now).length + 1;
@@ -206,8 +206,8 @@ export class GenesisBallot {
 
   /** Returns the largest `expect` of this node and the candidates, or undefined if none is configured. */
   #threshold(): number | undefined {
-    const heard = this.candidates(this.#now).map(({ beacon }) => beacon.expect);
-    const numbers = [this.#context.expect, ...heard].filter((number) => number !== undefined);
+    const announced = this.candidates(this.#now).map(({ beacon }) => beacon.expect);
+    const numbers = [this.#context.expect, ...announced].filter((number) => number !== undefined);
     return numbers.length > 0 ? Math.max(...numbers) : undefined;
   }
 
@@ -262,7 +262,7 @@ export class GenesisBallot {
     if (!this.#isComplete(this.#now)) return undefined;
     const candidates = this.candidates(this.#now);
     const self = { nodeId: identity.nodeId, wireguardKey, sealingKey: sealing.publicKey };
-    const founders: Founder[] = [self, ...candidates.map(({ beacon }) => beacon)]
+    const initialMembers: Founder[] = [self, ...candidates.map(({ beacon }) => beacon)]
       .filter(isUsable)
       .sort((left, right) => compareText(left.nodeId, right.nodeId))
       .map(({ nodeId, wireguardKey, sealingKey }, at) => ({
@@ -273,10 +273,10 @@ export class GenesisBallot {
       }));
     const addressPlan = this.#chooseAddressPlan(candidates);
     if (!addressPlan) return undefined;
-    const servers = this.#chooseServers(founders, candidates);
+    const servers = this.#chooseServers(initialMembers, candidates);
     if (servers.length === 0) return undefined;
     return createGenesis({
-      founders,
+      founders: initialMembers,
       servers,
       addressPlan,
       authority: generateSigningKey(rng),
@@ -286,26 +286,26 @@ export class GenesisBallot {
     }).bytes;
   }
 
-  /** The best founder comes first, and initializes Kubernetes. */
-  #chooseServers(founders: readonly Founder[], candidates: readonly Neighbour[]): readonly NodeId[] {
+  /** The best initial member comes first, and initializes Kubernetes. */
+  #chooseServers(initialMembers: readonly Founder[], candidates: readonly Neighbour[]): readonly NodeId[] {
     const { identity, zone, serverLimits, config } = this.#context;
     const self = { nodeId: identity.nodeId, zone, serverLimits: serverLimits() };
     const nodes = new Map(
       [self, ...candidates.map(({ beacon }) => beacon)].map((node) => [node.nodeId, node]),
     );
     const policy = {
-      voterCount: () => voterCount(founders.length, config.maxServers),
+      voterCount: () => voterCount(initialMembers.length, config.maxServers),
       rank: (nodeId: NodeId) => serverPenalty(nodes.get(nodeId)?.serverLimits),
       zone: (nodeId: NodeId) => nodes.get(nodeId)?.zone,
     };
-    const members = founders
+    const members = initialMembers
       .filter(({ nodeId }) => canBeServer(nodes.get(nodeId)?.serverLimits))
       .map(({ nodeId }) => ({ nodeId, isAlive: true }));
     return electServers({ members, current: [], policy }).servers;
   }
 
   /** The networks of this node and of the candidates. */
-  #networks(candidates: readonly Neighbour[]): readonly FounderNetworks[] {
+  #networks(candidates: readonly Neighbour[]): readonly InitialMemberNetworks[] {
     const { lanSubnets, routedSubnets, addressPlan } = this.#context;
     const own = { lanSubnets: lanSubnets(), routedSubnets: routedSubnets(), addressPlan };
     return [own, ...candidates.map(({ beacon }) => beacon)];

@@ -201,8 +201,8 @@ export class World {
     }
   }
 
-  #later(act: () => void): void {
-    this.#queue.push({ at: this.now + 1, act });
+  #later(action: () => void): void {
+    this.#queue.push({ at: this.now + 1, act: action });
   }
 
   #peersOf(node: TestNode): Peer[] {
