@@ -9,7 +9,7 @@ const Greeting: RecordType<{ text: string }> = {
   version: 1,
   payload: z.object({ text: z.string() }),
 };
-const Farewell: RecordType<{ text: string }> = { ...Greeting, name: "farewell" };
+const OtherType: RecordType<{ text: string }> = { ...Greeting, name: "farewell" };
 const alice = generateIdentity(seededRng(1));
 const bob = generateIdentity(seededRng(2));
 
@@ -28,7 +28,7 @@ describe("signed record", () => {
 
   it("is rejected for another type, version or signer", () => {
     const bytes = signRecord(Greeting, { text: "hello" }, alice);
-    expect(() => openRecord(Farewell, bytes)).to.throw(RecordError, "type greeting");
+    expect(() => openRecord(OtherType, bytes)).to.throw(RecordError, "type greeting");
     expect(() => openRecord({ ...Greeting, version: 2 }, bytes)).to.throw(RecordError, "version 1");
     expect(() => openRecord(Greeting, bytes, bob.publicKey)).to.throw(RecordError, "an unexpected key");
   });
