@@ -46,7 +46,7 @@ export interface LanMachine {
 
 let lanCount = 0;
 
-/** An isolated LAN of test machines, each a network namespace with a wireguard-go. Disposing it removes them all. */
+/** An isolated LAN of test hosts, each a network namespace with a wireguard-go. Disposing it removes them all. */
 export class Lan implements AsyncDisposable {
   readonly machines: LanMachine[] = [];
   readonly #binary: string;
@@ -67,7 +67,7 @@ export class Lan implements AsyncDisposable {
       await ip("-n", switchNamespace, "link", "set", "br0", "up");
       const numbers = Array.from({ length: count }, (_, at) => at + 1);
       lan.machines.push(
-        ...(await Promise.all(numbers.map((number) => lan.#createMachine(number, switchNamespace)))),
+        ...(await Promise.all(numbers.map((number) => lan.#createHost(number, switchNamespace)))),
       );
       return lan;
     } catch (error) {
@@ -100,17 +100,17 @@ export class Lan implements AsyncDisposable {
     await waitFor(() => access(socket).then(() => true), { what: socket, timeoutMs: 60_000 });
   }
 
-  async #createMachine(number: number, switchNamespace: string): Promise<LanMachine> {
+  async #createHost(number: number, switchNamespace: string): Promise<LanMachine> {
     const namespace = await this.#namespace(`m${number}`);
     const peer = ["peer", "name", "eth0", "netns", namespace];
     await ip("-n", switchNamespace, "link", "add", `v${number}`, "type", "veth", ...peer);
     await ip("-n", switchNamespace, "link", "set", `v${number}`, "master", "br0", "up");
     await ip("-n", namespace, "link", "set", "lo", "up");
     await ip("-n", namespace, "link", "set", "eth0", "up");
-    const machine = { namespace, device: `cmt${this.#id}-${number}` };
-    await this.startDaemon(machine);
+    const host = { namespace, device: `cmt${this.#id}-${number}` };
+    await this.startDaemon(host);
     const wait = { what: `an address in ${namespace}`, timeoutMs: 60_000 };
-    return { ...machine, linkLocal: await waitFor(() => linkLocalOf(namespace), wait) };
+    return { ...host, linkLocal: await waitFor(() => linkLocalOf(namespace), wait) };
   }
 
   async #namespace(name: string): Promise<string> {

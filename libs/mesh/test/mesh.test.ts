@@ -21,7 +21,7 @@ const PORT = 51820;
 
 /** One node's part of the mesh, reconciled as bootstrap does it. */
 class Node {
-  readonly machine: LanMachine;
+  readonly host: LanMachine;
   readonly index: number;
   readonly link: IpLink;
   privateKey: Uint8Array;
@@ -30,12 +30,12 @@ class Node {
   nextKey: Uint8Array | undefined;
   #previous: DesiredMesh | undefined;
 
-  constructor(machine: LanMachine, index: number) {
-    this.machine = machine;
+  constructor(host: LanMachine, index: number) {
+    this.host = host;
     this.index = index;
-    this.link = new IpLink({ namespace: machine.namespace });
+    this.link = new IpLink({ namespace: host.namespace });
     this.privateKey = testKey(index);
-    this.linkLocal = machine.linkLocal;
+    this.linkLocal = host.linkLocal;
   }
 
   get address(): string {
@@ -52,7 +52,7 @@ class Node {
 
   /** Reconciles the node's device and link with `members`. Returns the device change that was needed. */
   async converge(members: readonly MeshMember[]): Promise<DeviceChange | undefined> {
-    const { privateKey, machine, index } = this;
+    const { privateKey, host, index } = this;
     const keys = { privateKey, publicKey: publicKeyOf(privateKey) };
     const desired = desiredMesh({
       addressPlan,
@@ -62,15 +62,15 @@ class Node {
       ...keys,
       listenPort: PORT,
     });
-    const change = planDevice(await device.get(machine.device), desired, Date.now(), this.#previous);
-    if (change) await device.configure(machine.device, change);
+    const change = planDevice(await device.get(host.device), desired, Date.now(), this.#previous);
+    if (change) await device.configure(host.device, change);
     this.#previous = desired;
-    for (const action of await this.linkActions()) await this.link.act(machine.device, action);
+    for (const action of await this.linkActions()) await this.link.act(host.device, action);
     return change;
   }
 
   async linkActions() {
-    return planLink(await this.link.observe(this.machine.device), {
+    return planLink(await this.link.observe(this.host.device), {
       addressPlan,
       selfIndex: this.index,
       mtu: 1420,
@@ -79,14 +79,14 @@ class Node {
 
   /** Pings `other` through the mesh until it replies. The routes choose the source address. */
   async reach(other: Node): Promise<void> {
-    const ping = ["netns", "exec", this.machine.namespace, "ping", "-c", "1", "-W", "1", other.address];
+    const ping = ["netns", "exec", this.host.namespace, "ping", "-c", "1", "-W", "1", other.address];
     const once = () => execa("ip", ping).then(() => true);
     await waitFor(once, { what: `a reply from ${other.address}`, timeoutMs: 15_000 });
   }
 
   async stateOf(other: Node) {
     const key = Buffer.from(other.member.wireguardKey);
-    return (await device.get(this.machine.device)).peers.find(({ publicKey }) => key.equals(publicKey));
+    return (await device.get(this.host.device)).peers.find(({ publicKey }) => key.equals(publicKey));
   }
 }
 
@@ -103,7 +103,7 @@ else {
     before(async function () {
       this.timeout(300_000);
       lan = await Lan.open(3, await buildWireGuardGo());
-      nodes = lan.machines.map((machine, at) => new Node(machine, at + 1));
+      nodes = lan.machines.map((host, at) => new Node(host, at + 1));
     });
     after(() => lan?.[Symbol.asyncDispose]());
 
@@ -125,7 +125,7 @@ else {
     });
 
     it("sends to peers, pods and services from the mesh address, without a default route", async () => {
-      const { namespace, device: name } = node(1).machine;
+      const { namespace, device: name } = node(1).host;
       for (const destination of [node(2).address, "10.112.2.9", "10.87.0.1"]) {
         const route = await ip("-n", namespace, "-json", "route", "get", destination);
         expect((JSON.parse(route) as object[])[0]).to.include({ dev: name, prefsrc: "10.86.0.1" });
@@ -133,7 +133,7 @@ else {
     });
 
     it("repairs the link: removes a foreign address and route, and restores what is missing", async () => {
-      const { namespace, device: name } = node(1).machine;
+      const { namespace, device: name } = node(1).host;
       await ip("-n", namespace, "address", "add", "192.0.2.1/32", "dev", name);
       await ip("-n", namespace, "route", "add", "198.51.100.0/24", "dev", name);
       await ip("-n", namespace, "route", "delete", "10.112.0.0/12", "dev", name);
@@ -149,7 +149,7 @@ else {
     });
 
     it("follows a roaming node, and stale gossip does not revert its endpoint", async () => {
-      const { namespace } = node(2).machine;
+      const { namespace } = node(2).host;
       const newAddress = "fe80::5eed";
       await ip("-n", namespace, "address", "add", `${newAddress}/64`, "dev", "eth0", "nodad");
       await ip("-n", namespace, "address", "delete", `${node(2).linkLocal}/64`, "dev", "eth0");
@@ -171,7 +171,7 @@ else {
     });
 
     it("recovers after a NIC is cycled, when the mesh's own link-local route comes first", async () => {
-      const { namespace } = node(2).machine;
+      const { namespace } = node(2).host;
       for (const state of ["down", "up"]) await ip("-n", namespace, "link", "set", "eth0", state);
       await ip("-n", namespace, "address", "replace", `${node(2).linkLocal}/64`, "dev", "eth0", "nodad");
       await node(1).reach(node(2));
@@ -195,7 +195,7 @@ else {
 
     it("switches to an announced key without a gap: the handshake completes before the allowed IPs move", async () => {
       const stateOf = async (key: Uint8Array) =>
-        (await device.get(node(1).machine.device)).peers.find(({ publicKey }) =>
+        (await device.get(node(1).host.device)).peers.find(({ publicKey }) =>
           Buffer.from(key).equals(publicKey),
         );
       const next = testKey(21);
@@ -207,17 +207,7 @@ else {
       node(2).privateKey = next;
       node(2).nextKey = undefined;
       await node(2).converge(published.filter(({ index }) => index !== 2));
-      const ping = [
-        "netns",
-        "exec",
-        node(2).machine.namespace,
-        "ping",
-        "-c",
-        "1",
-        "-W",
-        "1",
-        node(1).address,
-      ];
+      const ping = ["netns", "exec", node(2).host.namespace, "ping", "-c", "1", "-W", "1", node(1).address];
       await execa("ip", ping, { reject: false });
       const handshakeMs = await waitFor(async () => (await stateOf(publicKeyOf(next)))?.latestHandshakeMs, {
         what: "a handshake under the announced key",
@@ -240,7 +230,7 @@ else {
       "address add 198.51.100.1/24 dev DEVICE",
     ]) {
       it(`is repaired by one reconcile pass after: ip ${command}`, async () => {
-        const { namespace, device: name } = node(1).machine;
+        const { namespace, device: name } = node(1).host;
         await ip("-n", namespace, ...command.replace("DEVICE", name).split(" "));
         expect(await node(1).linkActions()).to.not.be.empty;
         await node(1).converge(members());
@@ -250,24 +240,24 @@ else {
     }
 
     it("recovers after its interface was deleted", async () => {
-      const { machine } = node(1);
-      await ip("-n", machine.namespace, "link", "delete", machine.device);
+      const { host } = node(1);
+      await ip("-n", host.namespace, "link", "delete", host.device);
       // The daemon exits, which is what makes systemd restart it.
-      const isGone = async () => !(await device.list()).includes(machine.device) || undefined;
+      const isGone = async () => !(await device.list()).includes(host.device) || undefined;
       await waitFor(isGone, { what: "the daemon's exit", timeoutMs: 60_000 });
-      await lan?.startDaemon(machine);
+      await lan?.startDaemon(host);
       await node(1).converge(members());
       await node(1).reach(node(2));
       await node(1).reach(node(3));
     });
 
     it("recovers after the daemon was killed", async () => {
-      await lan?.stopDaemon(node(1).machine.device);
+      await lan?.stopDaemon(node(1).host.device);
       const failure = await node(1)
         .converge(members())
         .catch((error: unknown) => error);
       expect(String(failure)).to.include("there is no userspace WireGuard interface");
-      await lan?.startDaemon(node(1).machine);
+      await lan?.startDaemon(node(1).host);
       const change = await node(1).converge(members());
       expect(change?.peers).to.have.length(2);
       await node(1).reach(node(2));
