@@ -196,8 +196,8 @@ describe("a netlink connection", () => {
   });
 
   it("explains a timeout", async () => {
-    const silent = () => Promise.reject(Object.assign(new Error("timed out"), { errno: 110 }));
-    const error = await request(silent);
+    const timeOut = () => Promise.reject(Object.assign(new Error("timed out"), { errno: 110 }));
+    const error = await request(timeOut);
     expect(error).to.be.instanceOf(NetlinkError);
     expect(String(error)).to.include("the kernel did not respond within 5 s");
   });
