@@ -222,7 +222,7 @@ export class Replication {
       case "hold":
         return this.#checkEpoch(from, message, now);
       case "refusal":
-        return this.#refused(from, message.epoch, message.promised);
+        return this.#onRejected(from, message.epoch, message.promised);
       case "wait":
       case "promise":
         return this.#takeOver(this.#candidate?.receive(from, message, now), now);
@@ -261,7 +261,7 @@ export class Replication {
     else this.#takeOver(this.#candidate?.promised(now), now);
   }
 
-  #refused(from: ReplicaId, epoch: number, promised: number): void {
+  #onRejected(from: ReplicaId, epoch: number, promised: number): void {
     if (epoch === this.#epoch && promised >= epoch) this.#depose(`${from} has promised epoch ${promised}`);
   }
 

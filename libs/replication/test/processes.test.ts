@@ -18,7 +18,7 @@ class ReplicaProcess {
   readonly #exited: Promise<void>;
 
   constructor(options: ReplicaProcessOptions) {
-    this.directory = options.folder;
+    this.directory = options.directory;
     this.#process = fork(join(import.meta.dirname, "support/replica-process.ts"), [JSON.stringify(options)], {
       execArgv: ["--conditions=@cluster-os/source", "--disable-warning=ExperimentalWarning"],
     });
@@ -55,7 +55,7 @@ describe("three processes over TLS", () => {
       (self) =>
         new ReplicaProcess({
           self,
-          folder: join(root, self),
+          directory: join(root, self),
           addresses,
           credentials: authority.issue(`agent:${self}`),
         }),

@@ -58,7 +58,7 @@ export function describeTransport(name: string, openRig: () => Promise<Transport
 
     it("does not throw for an unknown replica", async () => {
       await using rig = await openRig();
-      rig.a.send("nobody", new Uint8Array(10));
+      rig.a.send("unknown", new Uint8Array(10));
     }).timeout(60_000);
 
     it("stops calling a disposed listener", async () => {

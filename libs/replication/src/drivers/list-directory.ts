@@ -9,14 +9,14 @@ type Link = Extract<Entry, { kind: "link" }>;
 /** The recursive contents of a directory. Files are listed by path only. */
 export interface Listing {
   readonly files: readonly string[];
-  readonly folders: readonly DirectoryEntry[];
+  readonly directories: readonly DirectoryEntry[];
   readonly links: readonly Link[];
 }
 
 /** The direct children of one directory, with paths relative to the root. */
 interface Contents {
   readonly files: string[];
-  readonly folders: string[];
+  readonly directories: string[];
   readonly links: Link[];
 }
 
@@ -24,7 +24,7 @@ interface Contents {
 interface CachedDirectory {
   readonly stamp: string;
   readonly isAged: boolean;
-  readonly folder: DirectoryEntry;
+  readonly entry: DirectoryEntry;
   readonly contents: Contents;
 }
 
@@ -64,19 +64,19 @@ export class DirectoryLister {
 
   /** Lists everything. Unless `isFullScan` is set, aged directories are taken from the cache without a stat call. */
   async all(isFullScan: boolean): Promise<Listing> {
-    const { files, folders, links } = this.#contentsOf("");
-    const listing = { files: [...files], folders: [] as DirectoryEntry[], links: [...links] };
+    const { files, directories, links } = this.#contentsOf("");
+    const listing = { files: [...files], directories: [] as DirectoryEntry[], links: [...links] };
     const known = new Map<string, CachedDirectory>();
-    const pending = [...folders];
+    const pending = [...directories];
     for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
       await this.#yielder.next();
       const found = this.#check(path, isFullScan);
       if (!found) continue;
       if (found.stamp !== undefined) known.set(path, { ...found, stamp: found.stamp });
-      listing.folders.push(found.folder);
+      listing.directories.push(found.entry);
       listing.files.push(...found.contents.files);
       listing.links.push(...found.contents.links);
-      pending.push(...found.contents.folders);
+      pending.push(...found.contents.directories);
     }
     this.#known = known;
     return listing;
@@ -93,17 +93,17 @@ export class DirectoryLister {
     const stamp = settledStampOf(stats);
     if (before && before.stamp === stamp) return { ...before, isAged: this.#isAged(path, stats) };
     const entry: DirectoryEntry = { kind: "folder", path, mode: Number(stats.mode) & 0o7777 };
-    return { stamp, isAged: false, folder: entry, contents: this.#contentsOf(path) };
+    return { stamp, isAged: false, entry, contents: this.#contentsOf(path) };
   }
 
   #contentsOf(directoryPath: string): Contents {
-    const contents: Contents = { files: [], folders: [], links: [] };
+    const contents: Contents = { files: [], directories: [], links: [] };
     const entries = orMissing(() => readdirSync(this.#fullPath(directoryPath), { withFileTypes: true }));
     for (const entry of entries ?? []) {
       const path = directoryPath === "" ? entry.name : `${directoryPath}/${entry.name}`;
       if (!isReplicatedPath(this.#order, path)) continue;
       if (entry.isFile()) contents.files.push(path);
-      else if (entry.isDirectory()) contents.folders.push(path);
+      else if (entry.isDirectory()) contents.directories.push(path);
       else if (entry.isSymbolicLink()) {
         const target = orMissing(() => readlinkSync(this.#fullPath(path)));
         if (target !== undefined) contents.links.push({ kind: "link", path, target });

@@ -71,7 +71,7 @@ export class DirectoryReader {
       first.filter(({ path }) => this.#order.stages.some((stage) => stage.test(path))),
       known,
     );
-    const { files, folders: directories, links } = await this.#lister.all(isFullScan);
+    const { files, directories, links } = await this.#lister.all(isFullScan);
     const others = files.filter((path) => isFullScan || !this.#reuseAged(path, known));
     await this.#readAll(
       this.#plan(others).filter(({ path }) => !known.has(path)),

@@ -7,7 +7,7 @@ import type { Credentials } from "../../src/drivers/index.ts";
 
 /** A test CA. Like the cluster's CA for node-agent, it issues client certificates. */
 export class Authority implements Disposable {
-  readonly folder = mkdtempSync(join(tmpdir(), "cluster-os-ca-"));
+  readonly directory = mkdtempSync(join(tmpdir(), "cluster-os-ca-"));
   readonly caPem: string;
 
   constructor() {
@@ -24,12 +24,12 @@ export class Authority implements Disposable {
       "-days",
       "2",
     );
-    this.caPem = readFileSync(join(this.folder, "ca.crt"), "utf8");
+    this.caPem = readFileSync(join(this.directory, "ca.crt"), "utf8");
   }
 
   issue(name: string): Credentials {
     const key = `${name}.key`;
-    writeFileSync(join(this.folder, "ext"), "extendedKeyUsage = clientAuth\n");
+    writeFileSync(join(this.directory, "ext"), "extendedKeyUsage = clientAuth\n");
     this.#openssl(
       "req",
       "-new",
@@ -55,16 +55,16 @@ export class Authority implements Disposable {
       "-out",
       `${name}.crt`,
     );
-    const read = (file: string): string => readFileSync(join(this.folder, file), "utf8");
+    const read = (file: string): string => readFileSync(join(this.directory, file), "utf8");
     return { keyPem: read(key), certificatePem: read(`${name}.crt`), caPem: this.caPem };
   }
 
   [Symbol.dispose](): void {
-    rmSync(this.folder, { recursive: true });
+    rmSync(this.directory, { recursive: true });
   }
 
   #openssl(...args: readonly string[]): void {
-    execFileSync("openssl", args, { cwd: this.folder, stdio: "pipe" });
+    execFileSync("openssl", args, { cwd: this.directory, stdio: "pipe" });
   }
 }
 

@@ -17,7 +17,7 @@ import { submit } from "./slurm-writer.ts";
 
 export interface ReplicaProcessOptions {
   readonly self: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly addresses: Readonly<Record<string, { readonly host: string; readonly port: number }>>;
   readonly credentials: Credentials;
 }
@@ -34,7 +34,7 @@ export type Report =
 
 const {
   self,
-  folder: root,
+  directory: root,
   addresses,
   credentials,
 } = JSON.parse(process.argv[2] ?? "") as ReplicaProcessOptions;
