@@ -24,7 +24,7 @@ export class FakeK3sHost implements Host, FakeK3sNode {
   /** How many more connections the balancer refuses although a server is ready. */
   refusals = 0;
   powerCuts = 0;
-  readonly root = mkdtempSync(join(tmpdir(), "k3s-machine-"));
+  readonly root = mkdtempSync(join(tmpdir(), "k3s-node-"));
   readonly trace: string[] = [];
   readonly commands: Command[] = [];
   readonly active = new Set<string>();
@@ -188,7 +188,7 @@ export class FakeK3sHost implements Host, FakeK3sNode {
         startFakeK3s(isAgent ? "agent" : "server", this, this.root, this.#cluster);
     });
     this.activating.delete(unit);
-    // A rejected agent keeps running, so only its notification tells systemd that it is up.
+    // A rejected agent keeps running, so only its notification shows systemd that it is up.
     (isUp || (isAgent && !isAgentAwaited) ? this.active : this.activating).add(unit);
   }
 

@@ -31,7 +31,7 @@ export const realHostFacts: HostFacts = {
   nameservers: ["192.168.1.1"],
 };
 
-/** A lab machine: cgroup v1, few capabilities and no external network. */
+/** A lab node: cgroup v1, few capabilities and no external network. */
 export const labHostFacts: HostFacts = {
   cgroupVersion: 1,
   canLowerOomScore: false,

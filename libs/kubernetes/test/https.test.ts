@@ -41,8 +41,8 @@ describe("requestHttps", () => {
     });
     await new Promise<void>((resolve) => server?.listen(0, "127.0.0.1", resolve));
     const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/`;
-    const send = (isLook: boolean) =>
-      requestHttps({ method: "POST", url, body: "{}", ca, timeoutMs: 5000, isLook }, signal);
+    const send = (isProbe: boolean) =>
+      requestHttps({ method: "POST", url, body: "{}", ca, timeoutMs: 5000, isLook: isProbe }, signal);
     return { send, connections: () => requests.size };
   }
 

@@ -47,10 +47,10 @@ describe("a real etcd compared with its model", function () {
   it("reports the runs in which the model is wrong", async () => {
     const wrong = [
       { seed: 1, moments: [HEALTHY, poweredOff(3), afterRemoval(2, [1, 3])] },
-      { seed: 2, moments: [HEALTHY, { ...poweredOff(2, 3), machines: [machine(true), OFF, OFF] }] },
+      { seed: 2, moments: [HEALTHY, { ...poweredOff(2, 3), machines: [node(true), OFF, OFF] }] },
       {
         seed: 3,
-        moments: [HEALTHY, { ...HEALTHY, machines: [machine(false), machine(true), machine(true)] }],
+        moments: [HEALTHY, { ...HEALTHY, machines: [node(false), node(true), node(true)] }],
       },
       { seed: 4, moments: [HEALTHY, { ...HEALTHY, members: HEALTHY.members.map(learner) }] },
       { seed: 5, moments: [HEALTHY, poweredOff(3), addingLearner(4)] },
@@ -81,10 +81,10 @@ const HEALTHY: Moment = {
   atS: 0,
   changes: [],
   members: [1, 2, 3].map((rank) => ({ rank, isLearner: false })),
-  machines: [machine(true), machine(true), machine(true), IDLE],
+  machines: [node(true), node(true), node(true), IDLE],
 };
 
-function machine(isServed: boolean): RecordedMachine {
+function node(isServed: boolean): RecordedMachine {
   return { power: "on", group: 0, hasMember: true, isServed };
 }
 
@@ -103,7 +103,7 @@ function afterRemoval(rank: number, left: readonly number[]): Moment {
     atS: 2,
     changes: [{ kind: "remove", rank }],
     members: left.map((one) => ({ rank: one, isLearner: false })),
-    machines: [machine(false), IDLE, OFF, IDLE],
+    machines: [node(false), IDLE, OFF, IDLE],
   };
 }
 

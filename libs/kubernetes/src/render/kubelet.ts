@@ -10,7 +10,7 @@ export const GRACEFUL_SHUTDOWN = {
   shutdownGracePeriodCriticalPods: "10s",
 } as const;
 
-/** For a node in a container, which its host stops without asking logind. */
+/** For a node in a container, which its host stops without going through logind. */
 export const IMMEDIATE_SHUTDOWN = {
   shutdownGracePeriod: "0s",
   shutdownGracePeriodCriticalPods: "0s",

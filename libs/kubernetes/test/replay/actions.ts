@@ -7,9 +7,9 @@ export type Action =
 
 /** Returns the actions that take the nodes from one moment to the next, after the etcd membership changes. */
 export function actionsBetween(before: Moment, after: Moment): readonly Action[] {
-  return after.machines.flatMap((machine, at) => {
+  return after.machines.flatMap((node, at) => {
     const was = before.machines[at] as RecordedMachine;
-    return actionsOf(at + 1, was, machine);
+    return actionsOf(at + 1, was, node);
   });
 }
 
@@ -80,5 +80,5 @@ function votersOf({ members, machines }: Moment): readonly RecordedMachine[] {
 }
 
 function ranksRunning(moment: Moment | undefined): readonly number[] {
-  return (moment?.machines ?? []).flatMap((machine, at) => (isRunning(machine) ? [at + 1] : []));
+  return (moment?.machines ?? []).flatMap((node, at) => (isRunning(node) ? [at + 1] : []));
 }

@@ -12,15 +12,15 @@ const CALL_MS = 5_000;
 export async function applyChange(
   { kind, rank }: RecordedChange,
   etcd: Etcd,
-  machines: EtcdNodes,
+  nodes: EtcdNodes,
   signal: AbortSignal,
 ): Promise<void> {
   const members = await etcd.linearizableMembers(signal, CALL_MS);
   const member = members.find((one) => rankOf(one) === rank);
   switch (kind) {
     case "announce":
-      await machines.wipe(rank, [...members.map(rankOf).filter((other) => other !== rank), rank]);
-      if (!member) await etcd.addLearner(machines.peerUrl(rank), signal);
+      await nodes.wipe(rank, [...members.map(rankOf).filter((other) => other !== rank), rank]);
+      if (!member) await etcd.addLearner(nodes.peerUrl(rank), signal);
       return;
     case "promote":
       if (!member) throw new Error(`node ${rank} is not a member`);

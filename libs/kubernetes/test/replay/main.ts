@@ -35,16 +35,16 @@ const { values } = readArguments({
     jobs: { type: "string", default: "4" },
     limit: { type: "string", default: "60" },
     /** Internal, passed to the child in the namespaces: its working directory and the Kubernetes binary. */
-    folder: { type: "string" },
+    directory: { type: "string" },
     hyperkube: { type: "string" },
   },
 });
 
-const { folder, hyperkube } = values;
+const { directory, hyperkube } = values;
 process.exitCode =
-  folder === undefined || hyperkube === undefined
+  directory === undefined || hyperkube === undefined
     ? await runInNamespaces()
-    : await replayAll(folder, hyperkube);
+    : await replayAll(directory, hyperkube);
 
 /**
  * Runs this script again in new namespaces. When that child exits, the kernel kills its processes, and this removes its files.
@@ -56,7 +56,7 @@ async function runInNamespaces(): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), `${PREFIX}-${process.pid}-`));
   try {
     const self = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-    return await runIsolated([...self, "--folder", directory, "--hyperkube", found.path]);
+    return await runIsolated([...self, "--directory", directory, "--hyperkube", found.path]);
   } finally {
     await rm(directory, { recursive: true });
   }
@@ -69,9 +69,9 @@ async function replayAll(directory: string, program: string): Promise<number> {
   const totals = new Totals();
   await Promise.all(
     sites.map(async (site) => {
-      for (let history = waiting.shift(); history; history = waiting.shift()) {
-        const options = { history, site, hyperkube: program, limitMs: Number(values.limit) * 1_000 };
-        totals.add(history, await replay(options).catch(reportError));
+      for (let run = waiting.shift(); run; run = waiting.shift()) {
+        const options = { history: run, site, hyperkube: program, limitMs: Number(values.limit) * 1_000 };
+        totals.add(run, await replay(options).catch(reportError));
         await site.clear();
       }
     }),

@@ -20,15 +20,19 @@ export class ReplayNetwork {
     this.directory = directory;
   }
 
-  /** Creates `count` independent networks with `machines` nodes each. Works only in the isolated child process. */
-  static async create(count: number, machines: number, directory: string): Promise<readonly ReplayNetwork[]> {
+  /** Creates `count` independent networks with `nodeCount` nodes each. Works only in the isolated child process. */
+  static async create(
+    count: number,
+    nodeCount: number,
+    directory: string,
+  ): Promise<readonly ReplayNetwork[]> {
     const sites: ReplayNetwork[] = [];
     for (let number = 1; number <= count; number += 1) {
       const site = new ReplayNetwork(number, join(directory, String(number)));
       await site.clear();
       sites.push(site);
     }
-    const ranks = Array.from({ length: machines }, (_, at) => at + 1);
+    const ranks = Array.from({ length: nodeCount }, (_, at) => at + 1);
     await createBridgedNamespaces(sites.flatMap((site) => ranks.map((rank) => site.namespaceOf(rank))));
     await execa("ip", ["link", "add", BRIDGES[1], "type", "bridge"]);
     await execa("ip", ["link", "set", BRIDGES[1], "up"]);

@@ -30,20 +30,20 @@ export interface Replayed {
 
 /** Replays a simulation run against a real etcd. Throws with the seed and the moment if etcd differs from the model. */
 export async function replay(options: ReplayOptions): Promise<Replayed> {
-  await using machines = new EtcdNodes(options.site, options.hyperkube);
-  return await new Replay(options, machines).run();
+  await using nodes = new EtcdNodes(options.site, options.hyperkube);
+  return await new Replay(options, nodes).run();
 }
 
 class Replay {
   readonly #options: ReplayOptions;
-  readonly #machines: EtcdNodes;
+  readonly #nodes: EtcdNodes;
   readonly #acknowledged = new Map<string, string>();
   readonly #delays: Record<string, number> = {};
-  #refused = 0;
+  #rejected = 0;
 
-  constructor(options: ReplayOptions, machines: EtcdNodes) {
+  constructor(options: ReplayOptions, nodes: EtcdNodes) {
     this.#options = options;
-    this.#machines = machines;
+    this.#nodes = nodes;
   }
 
   async run(): Promise<Replayed> {
@@ -60,14 +60,14 @@ class Replay {
       }
     }
     const acknowledged = this.#acknowledged.size;
-    return { moments: moments.length, acknowledged, refused: this.#refused, delays: this.#delays };
+    return { moments: moments.length, acknowledged, refused: this.#rejected, delays: this.#delays };
   }
 
   async #bootstrap({ machines, members }: Moment): Promise<void> {
     for (const [at, { group }] of machines.entries()) await this.#options.site.move(at + 1, group);
     const initialMembers = members.map(({ rank }) => rank);
-    this.#machines.bootstrap(initialMembers);
-    for (const rank of initialMembers) this.#machines.start(rank);
+    this.#nodes.bootstrap(initialMembers);
+    for (const rank of initialMembers) this.#nodes.start(rank);
   }
 
   async #advance(before: Moment, after: Moment): Promise<void> {
@@ -81,11 +81,11 @@ class Replay {
   async #change(change: RecordedChange, via: number | undefined): Promise<void> {
     const what = `etcd to accept "${change.kind}" for node ${change.rank}`;
     if (via === undefined) throw new Error(`${what}: no member has a quorum`);
-    const etcd = await this.#machines.client(via).etcd();
+    const etcd = await this.#nodes.client(via).etcd();
     const reasons = new Set<string>();
     await this.#until(`${what}, sent to node ${via},`, async () => {
       try {
-        await applyChange(change, etcd, this.#machines, AbortSignal.timeout(this.#options.limitMs));
+        await applyChange(change, etcd, this.#nodes, AbortSignal.timeout(this.#options.limitMs));
       } catch (error) {
         reasons.add(`${change.kind}: ${reasonOf(error)}`);
         throw error;
@@ -99,13 +99,13 @@ class Replay {
     switch (action.kind) {
       case "kill":
       case "stop":
-        return this.#machines.kill(action.rank);
+        return this.#nodes.kill(action.rank);
       case "start":
-        return this.#machines.start(action.rank);
+        return this.#nodes.start(action.rank);
       case "freeze":
-        return this.#machines.freeze(action.rank);
+        return this.#nodes.freeze(action.rank);
       case "thaw":
-        return this.#machines.thaw(action.rank);
+        return this.#nodes.thaw(action.rank);
       case "move":
         return this.#options.site.move(action.rank, action.group);
       default:
@@ -116,20 +116,20 @@ class Replay {
   /** Checks that each running member acknowledges writes only if the model predicts it, and lists the expected members. */
   async #compare(moment: Moment, at: number): Promise<void> {
     await Promise.all(
-      moment.machines.map(async (machine, index) => {
-        if (machine.isServed) await this.#expectQuorum(moment, index + 1, at);
-        else if (lacksQuorum(machine)) await this.#expectNoQuorum(moment, index + 1, at);
+      moment.machines.map(async (node, index) => {
+        if (node.isServed) await this.#expectQuorum(moment, index + 1, at);
+        else if (lacksQuorum(node)) await this.#expectNoQuorum(moment, index + 1, at);
       }),
     );
     for (const { rank } of moment.members) {
       const shouldRun = isRunning(moment.machines[rank - 1] as RecordedMachine);
-      if (shouldRun && !this.#machines.isRunning(rank))
+      if (shouldRun && !this.#nodes.isRunning(rank))
         throw new Error(`node ${rank} is a member, and its etcd exited`);
     }
   }
 
   async #expectQuorum(moment: Moment, rank: number, at: number): Promise<void> {
-    const client = this.#machines.client(rank);
+    const client = this.#nodes.client(rank);
     const [key, value] = [`${at}/${rank}`, `moment ${at}`];
     await this.#until(`a majority for node ${rank}`, async () => {
       await client.write(key, value, WRITE_MS);
@@ -145,10 +145,10 @@ class Replay {
 
   /** Checks that a member acknowledges no write. It may return an error, time out, or exit because it was removed. */
   async #expectNoQuorum(moment: Moment, rank: number, at: number): Promise<void> {
-    const client = this.#machines.client(rank);
+    const client = this.#nodes.client(rank);
     const isListed = moment.members.some((member) => member.rank === rank);
     const until = performance.now() + NO_QUORUM_PROBE_MS;
-    while (performance.now() < until && (isListed || this.#machines.isRunning(rank))) {
+    while (performance.now() < until && (isListed || this.#nodes.isRunning(rank))) {
       const isAcknowledged = await client.write(`${at}/${rank}`, "unacknowledged", WRITE_MS).then(
         () => true,
         () => false,
@@ -156,13 +156,13 @@ class Replay {
       if (isAcknowledged) throw new Error(`node ${rank} acknowledged a write without a majority`);
       await delay(50);
     }
-    this.#refused += 1;
+    this.#rejected += 1;
   }
 
   /** Checks at the end that every voter has all acknowledged writes. */
   async #readBack(moment: Moment): Promise<void> {
     for (const rank of served(moment)) {
-      const client = this.#machines.client(rank);
+      const client = this.#nodes.client(rank);
       const found = await this.#until(`all data from node ${rank}`, () => client.readAll(CALL_MS));
       const lost = [...this.#acknowledged].filter(([key, value]) => found.get(key) !== value);
       if (lost.length > 0) throw new Error(`node ${rank} lost ${lost.map(([key]) => key).join(", ")}`);

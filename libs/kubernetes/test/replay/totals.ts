@@ -14,14 +14,14 @@ export class Totals {
   }
 
   /** Adds a run. An undefined `replayed` means that it failed. */
-  add(history: ReplayOptions["history"], replayed: Replayed | undefined): void {
+  add(run: ReplayOptions["history"], replayed: Replayed | undefined): void {
     this.#runs += 1;
     if (!replayed) {
       this.#failed += 1;
       return;
     }
     for (const name of ["moments", "acknowledged", "refused"] as const) this.#sums[name] += replayed[name];
-    increase(this.#events, coverageOf(history));
+    increase(this.#events, coverageOf(run));
     increase(this.#delays, replayed.delays);
   }
 

@@ -183,10 +183,13 @@ export class Etcd {
     body: object,
     signal: AbortSignal,
     timeoutMs: number,
-    isLook = false,
+    isProbe = false,
   ): Promise<HttpsResponse> {
     const request = { method: "POST", url: `${this.#url}/v3/${call}`, body: JSON.stringify(body) } as const;
-    return this.#host.request({ ...request, ca: this.#ca, client: this.#client, timeoutMs, isLook }, signal);
+    return this.#host.request(
+      { ...request, ca: this.#ca, client: this.#client, timeoutMs, isLook: isProbe },
+      signal,
+    );
   }
 
   #parse(call: string, { status, body }: HttpsResponse): unknown {

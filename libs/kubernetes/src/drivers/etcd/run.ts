@@ -18,7 +18,7 @@ export interface EtcdRun {
 /** Runs etcd directly on the host until its log shows that the task is complete. */
 export async function runEtcdUntil(
   { host }: Context,
-  { args, logPath, donePattern: said, what }: EtcdRun,
+  { args, logPath, donePattern, what }: EtcdRun,
   signal: AbortSignal,
 ): Promise<void> {
   await host.remove(logPath);
@@ -33,7 +33,7 @@ export async function runEtcdUntil(
       if (!stop.signal.aborted) throw error;
     },
   );
-  const isReached = pollOn(host, async () => said.test((await host.readFile(logPath)) ?? ""), {
+  const isReached = pollOn(host, async () => donePattern.test((await host.readFile(logPath)) ?? ""), {
     what: `${what} in etcd (see ${logPath})`,
     timeoutMs: TIMEOUT_MS,
     signal: until,
