@@ -26,7 +26,7 @@ export interface LanTranslation {
   readonly exemptSourcePorts: readonly PortRange[];
 }
 
-/** Debian's range for people. Daemons are below it, and systemd's dynamic users are above. */
+/** Debian's range for regular users. Daemons are below it, and systemd's dynamic users are above. */
 const USER_IDS = "1000-59999";
 
 /**

@@ -15,7 +15,7 @@ export async function reasonToSkip(): Promise<string | undefined> {
 }
 
 /**
- * An isolated test network. The namespace "machine" has an `eth0` to a LAN neighbour, a `cos0` to another member, a `cni0` to a
+ * An isolated test network. The namespace "node" has an `eth0` to a LAN neighbour, a `cos0` to another member, a `cni0` to a
  * pod and a `docker0` to a container, each in its own namespace. Disposing it removes them all.
  */
 export class TestNetwork implements AsyncDisposable {
@@ -81,7 +81,7 @@ export class TestNetwork implements AsyncDisposable {
   }
 
   async #build(): Promise<void> {
-    const machine = await this.#add("machine");
+    const node = await this.#add("node");
     for (const [name, device, subnet] of [
       ["neighbour", "eth0", "192.0.2"],
       ["member", "cos0", "10.86.0"],
@@ -90,9 +90,9 @@ export class TestNetwork implements AsyncDisposable {
     ] as const) {
       const other = await this.#add(name);
       const peer = ["peer", "name", "eth0", "netns", other];
-      await ip("-n", machine, "link", "add", device, "type", "veth", ...peer);
+      await ip("-n", node, "link", "add", device, "type", "veth", ...peer);
       for (const [namespace, link, host] of [
-        [machine, device, 1],
+        [node, device, 1],
         [other, "eth0", 9],
       ] as const) {
         await ip("-n", namespace, "address", "add", `${subnet}.${host}/24`, "dev", link);
@@ -101,12 +101,12 @@ export class TestNetwork implements AsyncDisposable {
       await ip("-n", other, "route", "add", "default", "via", `${subnet}.1`);
     }
     for (const [namespace, host] of [
-      [machine, 1],
+      [node, 1],
       [this.namespace("neighbour"), 9],
     ] as const) {
       await ip("-n", namespace, "address", "add", `fd00:db8::${host}/64`, "dev", "eth0", "nodad");
     }
-    await this.run("machine", "sysctl", "-qw", "net.ipv4.ip_forward=1");
+    await this.run("node", "sysctl", "-qw", "net.ipv4.ip_forward=1");
   }
 
   async #add(name: string): Promise<string> {

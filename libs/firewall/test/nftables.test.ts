@@ -25,7 +25,7 @@ else {
     this.timeout(120_000);
     let network: TestNetwork;
     let nftables: Nftables;
-    const nft = (...args: readonly string[]) => network.run("machine", "nft", ...args);
+    const nft = (...args: readonly string[]) => network.run("node", "nft", ...args);
 
     /** Opens a connection from the neighbour. `echo` sends a word over it and returns the reply. */
     async function connected(port: number) {
@@ -41,8 +41,8 @@ else {
 
     before(async () => {
       network = await TestNetwork.open();
-      nftables = new Nftables({ namespace: network.namespace("machine") });
-      await network.listen("machine", ALL);
+      nftables = new Nftables({ namespace: network.namespace("node") });
+      await network.listen("node", ALL);
       await network.listen("pod", [OTHER]);
     });
     after(() => network?.[Symbol.asyncDispose]());
@@ -157,7 +157,7 @@ else {
       it(`lets a declared NodePort through to ${where}, and drops an undeclared one`, async () => {
         if (endpoint === "10.112.2.9") {
           await network.run("member", "ip", "address", "add", `${endpoint}/32`, "dev", "lo");
-          await network.run("machine", "ip", "route", "add", "10.112.2.0/24", "via", "10.86.0.9");
+          await network.run("node", "ip", "route", "add", "10.112.2.0/24", "via", "10.86.0.9");
           // UDP responses must come from the pod's address.
           await network.run("member", "ip", "route", "add", "10.86.0.1/32", "dev", "eth0", "src", endpoint);
           await network.listen("member", [KUBELET]);
@@ -260,25 +260,25 @@ else {
 
     it("delays new connections during a pause, and lets them through afterwards", async () => {
       const table = { family: "ip", name: "pause" } as const;
-      const pause = new Nftables({ namespace: network.namespace("machine"), table });
+      const pause = new Nftables({ namespace: network.namespace("node"), table });
       await network.listen("member", [6827, 6828]);
       const [paused, free] = ["tcp/10.86.0.9/6827", "tcp/10.86.0.9/6828"];
       await pause.replace(planPause({ network: "10.86.0.0/16", port: 6827 }));
-      expect(await network.probe("machine", [paused], [free])).to.deep.equal([free]);
+      expect(await network.probe("node", [paused], [free])).to.deep.equal([free]);
       await pause.remove();
-      expect(await network.probe("machine", [], [paused, free])).to.deep.equal([paused, free]);
+      expect(await network.probe("node", [], [paused, free])).to.deep.equal([paused, free]);
     });
 
     it("redirects connections for a service's old address, and nothing else", async () => {
       const table = { family: "ip", name: "moves" } as const;
-      const redirectTable = new Nftables({ namespace: network.namespace("machine"), table });
+      const redirectTable = new Nftables({ namespace: network.namespace("node"), table });
       const [servicePort, oldAddress] = [6817, "10.86.0.77"];
       await network.listen("member", [servicePort, OTHER]);
       for (const { to, other } of [
         { to: "10.86.0.9", other: ["tcp/10.86.0.9/5000"] },
         { to: "10.86.0.1", other: ["tcp/10.86.0.1/5000"] },
       ]) {
-        if (to === "10.86.0.1") await network.listen("machine", [servicePort]);
+        if (to === "10.86.0.1") await network.listen("node", [servicePort]);
         const redirect = planRedirect({ network: "10.86.0.0/16", port: servicePort, to });
         expect(isSameRuleset(await redirectTable.observe(), redirect)).to.equal(false);
         await redirectTable.replace(redirect);
@@ -290,12 +290,12 @@ else {
           `udp/${oldAddress}/${servicePort}`,
           `tcp/192.0.2.9/${servicePort}`,
         ];
-        expect(await network.probe("machine", unreachable, redirected)).to.deep.equal(redirected);
+        expect(await network.probe("node", unreachable, redirected)).to.deep.equal(redirected);
       }
       await redirectTable.remove();
       expect(await redirectTable.observe()).to.equal(undefined);
       expect(
-        await network.probe("machine", [`tcp/${oldAddress}/${servicePort}`], ["tcp/10.86.0.9/5000"]),
+        await network.probe("node", [`tcp/${oldAddress}/${servicePort}`], ["tcp/10.86.0.9/5000"]),
       ).to.deep.equal(["tcp/10.86.0.9/5000"]);
     });
   });
