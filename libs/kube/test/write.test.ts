@@ -32,8 +32,10 @@ describe("finalizers", () => {
     const ref = { name: "x", namespace: "default" };
     const map = { apiVersion: "v1", kind: "ConfigMap", metadata: ref };
     const plain = await client.create(RESOURCES.configMap, map);
-    const held = await addFinalizer(client, RESOURCES.configMap, plain, "cluster-os.dev/test");
-    expect(await addFinalizer(client, RESOURCES.configMap, held, "cluster-os.dev/test")).to.equal(held);
+    const withFinalizer = await addFinalizer(client, RESOURCES.configMap, plain, "cluster-os.dev/test");
+    expect(await addFinalizer(client, RESOURCES.configMap, withFinalizer, "cluster-os.dev/test")).to.equal(
+      withFinalizer,
+    );
     const late: unknown = await addFinalizer(client, RESOURCES.configMap, plain, "b").catch(
       (e: unknown) => e,
     );
