@@ -129,11 +129,11 @@ export function repeat(options: Omit<LoopOptions, "pacing">, signal: AbortSignal
  * A round that calls `act` only when the result of `observe` has changed.
  * @deprecated Use the trigger `distinct`.
  */
-export function whenChanged(observe: () => unknown, act: () => void): () => Promise<void> {
+export function whenChanged(observe: () => unknown, onChange: () => void): () => Promise<void> {
   let before: unknown;
   return () => {
     const now = observe();
-    if (!isDeepStrictEqual(now, before)) act();
+    if (!isDeepStrictEqual(now, before)) onChange();
     before = now;
     return Promise.resolve();
   };
