@@ -2,7 +2,7 @@ import { watch, type FSWatcher } from "node:fs";
 import { basename, dirname, relative, resolve, sep } from "node:path";
 import type { Trigger } from "@cluster-os/reconcile";
 
-/** How soon a watch is tried again when the kernel has refused it, for example at the inotify limit. */
+/** How soon a watch is tried again when the kernel has rejected it, for example at the inotify limit. */
 const RETRY_MS = 2000;
 
 /** Fires when a file is created, written, replaced or removed. Its directory need not exist yet. */

@@ -14,7 +14,7 @@ export type LineTriggers = (accepts: (line: string) => boolean) => Trigger;
 
 /**
  * Triggers from a program that prints a line per event. One process serves all subscribers, and runs only while there are any. If it
- * exits, it is restarted with backoff, and a process warning says why. Events may have been missed shortly after each start and when it prints an error, so all triggers fire then.
+ * exits, it is restarted with backoff, and a process warning reports why. Events may have been missed shortly after each start and when it prints an error, so all triggers fire then.
  */
 export function programLines(file: string, args: readonly string[]): LineTriggers {
   const subscribers = new Set<{ readonly accepts: (line: string) => boolean; readonly fire: () => void }>();

@@ -31,7 +31,7 @@ export interface UnitCommandOptions {
 const QUERY_TIMEOUT_MS = 60_000;
 /** The invocation links are not a documented interface, so a cached state also expires. */
 const CACHE_MS = 600_000;
-/** The end of a transition changes no link, so subscribers are asked to check again, at first soon and then less often. */
+/** The end of a transition changes no link, so subscribers are triggered again, at first soon and then less often. */
 const RECHECK_MS = { first: 250, longest: 4000 } as const;
 
 interface Observation {
