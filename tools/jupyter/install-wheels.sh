@@ -20,6 +20,9 @@ prefix=$1
 python3.13 -m venv --without-pip --without-scm-ignore-files "$prefix"
 pip=(/usr/share/python-wheels/pip-*.whl)
 "$prefix/bin/python" "${pip[0]}/pip" install --quiet --no-index --no-deps --no-compile --no-cache-dir --root-user-action=ignore /mnt/*.whl
+# jsonschema imports this optional package if it is there, and the import builds parsers for over a second at every start of the hub
+# and of a notebook server. It only checks the format "iri", which no schema of Jupyter has.
+"$prefix/bin/python" "${pip[0]}/pip" uninstall --quiet --yes --root-user-action=ignore rfc3987-syntax lark
 "$prefix/bin/python" "${pip[0]}/pip" check --no-cache-dir
 
 # The default kernel's Python. Its bin comes first in PATH, where an activate script would take over `source activate NAME`.

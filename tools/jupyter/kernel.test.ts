@@ -6,7 +6,7 @@ import { expect } from "chai";
 import { execa } from "execa";
 import { CACHE } from "../deb/args.ts";
 import { SMALL_WHEEL, WRITE_SMALL_WHEEL } from "../test/small-wheel.ts";
-import { debianRoot } from "./debian.ts";
+import { debianRoot, SERVER_TREE } from "./debian.ts";
 import { collectOwnFiles, environmentKey, stageServerTree } from "./server-tree.ts";
 
 /** `jupyter run` would give up after ten seconds. */
@@ -38,6 +38,13 @@ describe("the default kernel in the notebook image", function () {
   it("has the scientific packages", async () => {
     const modules = "ipywidgets, matplotlib.figure, numpy.testing, pandas.testing, scipy.stats, sklearn";
     expect(await shell(`python -c 'import ${modules}; print(scipy.stats.norm.cdf(0))'`)).to.equal("0.5");
+  });
+
+  it("leaves out jsonschema's slow check of IRIs, which no schema of the tree needs", async () => {
+    const formats = await shell("python -c 'import jsonschema; print(*jsonschema.FormatChecker.checkers)'");
+    expect(formats.split(" ")).to.include("uri").and.not.include("iri");
+    const schemas = `grep -rlE --include='*.json' --include='*.y*ml' 'format"?: *"?iri' ${SERVER_TREE} || true`;
+    expect(await shell(schemas)).to.equal("");
   });
 
   it("has the everyday tools", async () => {
