@@ -43,6 +43,15 @@ describe("a node in the pool", () => {
     expect(limits).to.deep.equal([3512, 3512, 2000]);
   });
 
+  it("lets pods use the node's whole reserve and their loans, but none of the rest", async () => {
+    const cgroup = join(root, "sys/fs/cgroup/kubepods");
+    await mkdir(cgroup, { recursive: true });
+    await writeFile(join(cgroup, "memory.max"), "max\n");
+    const lender = new Lender(host, undefined, { clock: systemClock, logger: silentLogger });
+    await lender.limitPods(POOL, signal, { lentMib: 300, claimedMib: 300, loans: [] });
+    expect(Number(await readFile(join(cgroup, "memory.max"), "utf8")) / MIB).to.equal(2300);
+  });
+
   it("submits a loan whose job always fails only four times a minute", async () => {
     let [submissions, now] = [0, 0];
     host.run = async ([program]) =>

@@ -20,8 +20,6 @@ import type { PoolHost } from "./host.ts";
 export type NodePool = NonNullable<SlurmNodeSettings["pool"]> &
   Pick<SlurmNodeSettings, "cpus" | "memoryMib"> & { readonly node: string };
 
-/** System pods use more than they request, and so may take this fraction of the host's reserve. */
-const HOST_SLACK = 0.5;
 /** Limits the submissions of a loan whose job fails at once, or is always held. */
 const SUBMISSIONS_PER_MINUTE = 4;
 /** node-agent's first report waits for this query, and a failover may wait for that report. */
@@ -79,11 +77,14 @@ export class Lender {
     return isChanged;
   }
 
-  /** Keeps pods out of SLURM's part of the memory, whatever they requested. */
+  /**
+   * Keeps pods out of SLURM's part of the memory, whatever they requested. The limit includes the host's reserve, because the kubelet
+   * evicts pods when their memory and their active page cache approach it, and a single node runs every system pod.
+   */
   async limitPods(pool: NodePool, signal: AbortSignal, state = this.#state): Promise<void> {
     if (!state) return;
     await this.#host
-      .limitPods(pool.allowanceMib + pool.hostMib * HOST_SLACK + state.lentMib, signal)
+      .limitPods(pool.allowanceMib + pool.hostMib + state.lentMib, signal)
       // cgroup v1 rejects a limit below the current use. The next pass tries again.
       .catch((error: unknown) =>
         this.#logger.warn("cannot limit the pods' memory", { error: describeError(error) }),
