@@ -6,7 +6,7 @@ import { findCondition } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
 import type { HubUser } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
-import { kubectl } from "../../support/cluster-os.ts";
+import { kubectl, must } from "../../support/cluster-os.ts";
 import { waitForVersion } from "../../support/environments.ts";
 import { addHubUser, newPassword, reachHub, WHO_AND_WHERE, type HubAccess } from "../../support/jupyter.ts";
 import { repeatAfterOutage } from "../../support/outages.ts";
@@ -150,6 +150,20 @@ export class UserData {
     await this.#expectRecord(runningJob, "CANCELLED");
     expect(await waitForVersion(ENVIRONMENT, 8 * MINUTE_MS)).to.not.equal(environment);
     await this.#expectGreetings(2, "--mem=200M");
+  }
+
+  /** Groups are new since the release, so every component that serves them must run the new code. */
+  async expectNewGroup(): Promise<void> {
+    const [group, { name }] = [uniqueName("physics"), this.#user];
+    await must(["group", "add", group, name]);
+    for (const machine of this.#machines)
+      await eventually(`the project folder on ${machine.name}`, () =>
+        this.#shell(`touch /shared/${group}/${machine.name}`, machine),
+      );
+    const associations = "sacctmgr --noheader --parsable2 show associations format=account,user";
+    await eventually("the group's SLURM account", async () =>
+      expect((await this.#shell(associations)).split("\n")).to.include(`${group}|${name}`),
+    );
   }
 
   async expectNewNotebooks(): Promise<void> {
