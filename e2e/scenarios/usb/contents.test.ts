@@ -1,5 +1,7 @@
 import { createHash } from "node:crypto";
-import { readFile, rm } from "node:fs/promises";
+import { createReadStream } from "node:fs";
+import { readFile, rm, stat } from "node:fs/promises";
+import { pipeline } from "node:stream/promises";
 import { basename, join } from "node:path";
 import { parseConfigFile } from "@cluster-os/config";
 import { built, partitionOf, Site } from "@cluster-os/lab-pc";
@@ -28,11 +30,12 @@ describe("the system on the stick", function () {
   after(() => rm(site.folder, { recursive: true, force: true }));
 
   it("matches its checksum", async () => {
-    const bytes = await readFile(squashfs);
+    const hash = createHash("sha256");
+    await pipeline(createReadStream(squashfs), hash);
     expect(JSON.parse(await readFile(join(site.folder, "filesystem.json"), "utf8"))).to.include({
       version: 1,
-      sha256: createHash("sha256").update(bytes).digest("hex"),
-      bytes: bytes.length,
+      sha256: hash.digest("hex"),
+      bytes: (await stat(squashfs)).size,
     });
   });
 

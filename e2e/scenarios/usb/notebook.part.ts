@@ -53,7 +53,7 @@ export function notebook(site: Site, pc: Pc): void {
     await pc.until("JupyterHub", answers, 90, SELDOM_MS);
     // One kubectl that watches costs much less than one for each check.
     const ready = ["wait", "--for=condition=Ready", "--timeout=10m", `jupyterhub/${JUPYTERHUB_NAME}`];
-    await pc.until("its trial servers", async () => (await kubectl(pc, ...ready)) !== "", 60, SELDOM_MS);
+    await pc.until("its Ready condition", async () => (await kubectl(pc, ...ready)) !== "", 60, SELDOM_MS);
   });
 
   it("shows a setup code that creates an administrator, who runs a cell in a pod and in a SLURM job", async () => {
