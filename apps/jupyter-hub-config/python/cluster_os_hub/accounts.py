@@ -5,7 +5,7 @@ from base64 import b64encode
 from pathlib import Path
 
 from .config import Model
-from .web_client import Answer, Unavailable, request
+from .web_client import Response, Unavailable, request
 
 LOGIN_NAME = re.compile(r"[a-z_][a-z0-9_.-]{0,63}")
 
@@ -34,7 +34,7 @@ class Account(Model):
     ssh_keys: tuple[SshKey, ...] = ()
 
 
-class Refused(Exception):
+class Denied(Exception):
     """The service rejected a request. The message is meant for the user."""
 
     def __init__(self, status: int, message: str) -> None:
@@ -71,41 +71,41 @@ class Accounts:
 
     async def find(self, name: str) -> Account | None:
         """None if the user is unknown or disabled."""
-        answer = await self._get(f"/v1/users/{name}") if LOGIN_NAME.fullmatch(name) else None
-        return None if answer is None else Account.model_validate(answer.json())
+        response = await self._get(f"/v1/users/{name}") if LOGIN_NAME.fullmatch(name) else None
+        return None if response is None else Account.model_validate(response.json())
 
     async def needs_setup(self) -> bool:
-        answer = await self._get("/v1/setup")
-        return answer is not None and answer.json().get("needed") is True
+        response = await self._get("/v1/setup")
+        return response is not None and response.json().get("needed") is True
 
     async def ca_certificate(self) -> bytes | None:
-        answer = await self._get("/v1/ca.crt")
-        return None if answer is None else answer.body
+        response = await self._get("/v1/ca.crt")
+        return None if response is None else response.body
 
     async def slurm_token(self, name: str) -> str:
-        answer = await self._call("POST", f"/v1/users/{name}/slurm-token", {}, timeout=10)
-        return str(answer.json()["token"])
+        response = await self._call("POST", f"/v1/users/{name}/slurm-token", {}, timeout=10)
+        return str(response.json()["token"])
 
     async def _account(self, path: str, body: dict[str, str]) -> Account:
         # Setup waits up to 25 seconds for the new user's UID.
         return Account.model_validate((await self._call("POST", path, body, timeout=40)).json())
 
-    async def _get(self, path: str) -> Answer | None:
+    async def _get(self, path: str) -> Response | None:
         try:
             return await self._call("GET", path, None, timeout=5)
-        except Refused as refusal:
-            if refusal.status == 404:
+        except Denied as denial:
+            if denial.status == 404:
                 return None
-            raise Unavailable(str(refusal)) from None
+            raise Unavailable(str(denial)) from None
 
-    async def _call(self, method: str, path: str, body: object, timeout: float) -> Answer:
+    async def _call(self, method: str, path: str, body: object, timeout: float) -> Response:
         # The kubelet replaces the token before it expires.
         headers = {"Authorization": f"Bearer {self._token_file.read_text().strip()}"}
-        answer = await request(method, self._url + path, headers, body, timeout)
-        if answer.status < 300:
-            return answer
-        message = str(answer.json().get("message", f"HTTP status {answer.status}"))
+        response = await request(method, self._url + path, headers, body, timeout)
+        if response.status < 300:
+            return response
+        message = str(response.json().get("message", f"HTTP status {response.status}"))
         # 403 is about the hub's own token and says nothing about the user.
-        if answer.status == 403 or answer.status >= 500:
+        if response.status == 403 or response.status >= 500:
             raise Unavailable(message)
-        raise Refused(answer.status, message)
+        raise Denied(response.status, message)

@@ -7,7 +7,7 @@ from jupyterhub.auth import Authenticator
 from traitlets import Instance
 
 from .account_page import AccountPage
-from .accounts import Refused
+from .accounts import Denied
 from .cluster import Cluster
 from .pages import PAGES, account_errors, client_address
 from .sessions import admit, apply_stamp
@@ -48,8 +48,8 @@ class PasswordAuthenticator(ClusterUserAuthenticator):
         with account_errors():
             try:
                 account = await self.cluster.accounts.login(name.lower(), password, client_address(handler))
-            except Refused as refusal:
-                if refusal.status in (400, 401):
+            except Denied as denial:
+                if denial.status in (400, 401):
                     return None
                 raise
         return admit(handler, account)

@@ -6,7 +6,7 @@ from jupyterhub.apihandlers import APIHandler
 from pydantic import Field, ValidationError
 from tornado.web import HTTPError
 
-from .accounts import Refused
+from .accounts import Denied
 from .config import Model
 from .slurm_spawner import SlurmSpawner
 from .web_client import Unavailable
@@ -41,7 +41,7 @@ class JobReportHandler(APIHandler):
             return
         try:
             address = await backend.report_port(report.job, report.port)
-        except (Unavailable, Refused) as error:
+        except (Unavailable, Denied) as error:
             raise HTTPError(503, "%s", str(error)) from None
         if address is None:
             raise HTTPError(409, "The server runs in another job.")

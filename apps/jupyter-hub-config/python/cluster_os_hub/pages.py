@@ -9,7 +9,7 @@ from jupyterhub.handlers.login import LoginHandler
 from tornado.log import app_log
 from tornado.web import HTTPError
 
-from .accounts import Account, Accounts, Client, Refused
+from .accounts import Account, Accounts, Client, Denied
 from .sessions import admit
 from .web_client import Unavailable
 
@@ -27,8 +27,8 @@ def account_errors() -> Iterator[None]:
     """Turns errors of the accounts service into errors for the page."""
     try:
         yield
-    except Refused as refusal:
-        raise HTTPError(refusal.status, "%s", str(refusal)) from None
+    except Denied as denial:
+        raise HTTPError(denial.status, "%s", str(denial)) from None
     except Unavailable as error:
         app_log.warning("The accounts service is not available: %s", error)
         raise HTTPError(503, "The cluster's accounts service is not available. Try again shortly.") from None

@@ -178,7 +178,7 @@ async def _call(request: Awaitable[Any]) -> Any:
     try:
         return await asyncio.wait_for(request, 10 * TIMEOUT_SCALE)
     except (ClientError, OSError) as error:
-        raise Unavailable(str(error) or "no answer") from None
+        raise Unavailable(str(error) or "no response") from None
     except ApiException as error:
         if error.status in (400, 403, 404, 409, 422):
             raise

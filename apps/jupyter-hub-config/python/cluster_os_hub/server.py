@@ -62,7 +62,7 @@ def user_environment(environ: Mapping[str, str]) -> dict[str, str]:
     return {"LANG": "C.UTF-8", **kept, "SHELL": "/bin/bash", "PATH": path}
 
 
-def ask_hub(path: str, body: object = None) -> tuple[int, Any]:
+def call_hub(path: str, body: object = None) -> tuple[int, Any]:
     """Returns the response's status and JSON body. The status is 503 if there is no response."""
     request = urllib.request.Request(
         os.environ["JUPYTERHUB_API_URL"] + path,
@@ -71,8 +71,8 @@ def ask_hub(path: str, body: object = None) -> tuple[int, Any]:
     )
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with opener.open(request, timeout=30 * TIMEOUT_SCALE) as answer:
-            return answer.status, json.load(answer)
+        with opener.open(request, timeout=30 * TIMEOUT_SCALE) as response:
+            return response.status, json.load(response)
     except urllib.error.HTTPError as error:
         return error.code, None
     except (OSError, HTTPException, ValueError):
@@ -84,9 +84,9 @@ def report(**fields: object) -> Any:
     body = {"server": os.environ["JUPYTERHUB_SERVER_NAME"], "job": int(os.environ["SLURM_JOB_ID"]), **fields}
     deadline = time.monotonic() + REPORT_SECONDS
     while True:
-        status, answer = ask_hub("/cluster-os/job", body)
+        status, response = call_hub("/cluster-os/job", body)
         if status == 200:
-            return answer
+            return response
         if status < 500 or time.monotonic() > deadline:
             raise SystemExit(
                 f"The hub at {os.environ['JUPYTERHUB_API_URL']} did not accept the job ({status})."
@@ -115,10 +115,10 @@ def log_to(path: Path) -> None:
 
 def watch(app: Any) -> None:
     """Keeps a computing kernel from being culled, and stops a server that the hub has abandoned."""
-    refusals = 0
-    while refusals < 2:
+    denials = 0
+    while denials < 2:
         time.sleep(WATCH_SECONDS)
-        refusals = refusals + 1 if ask_hub("/user")[0] == 403 else 0
+        denials = denials + 1 if call_hub("/user")[0] == 403 else 0
         # The server's thread may be changing these.
         with suppress(AttributeError, KeyError, RuntimeError):
             if any(kernel["execution_state"] == "busy" for kernel in app.kernel_manager.list_kernels()):

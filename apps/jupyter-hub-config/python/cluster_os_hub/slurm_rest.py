@@ -56,7 +56,7 @@ class Job:
 
 
 class SlurmRest:
-    """Every method raises Unavailable if the outcome is unknown, and Refused if the user gets no token."""
+    """Every method raises Unavailable if the outcome is unknown, and Denied if the user gets no token."""
 
     def __init__(self, url: str, accounts: Accounts, user: str) -> None:
         self._url = url.rstrip("/") + API
@@ -106,14 +106,14 @@ class SlurmRest:
             self._token = await self._accounts.slurm_token(self._user)
             self._renew_at = time.monotonic() + TOKEN_SECONDS
         headers = {"X-SLURM-USER-NAME": self._user, "X-SLURM-USER-TOKEN": self._token}
-        answer = await request(method, self._url + path, headers, body)
-        result = answer.json()
+        response = await request(method, self._url + path, headers, body)
+        result = response.json()
         errors = result.get("errors") or []
-        if answer.status == 200 and result and not errors:
+        if response.status == 200 and result and not errors:
             return result
         for error in errors:
             if (number := error.get("error_number")) in REJECTIONS and number not in TRY_AGAIN:
                 raise Rejected(number, error["error"])
         # A key rotation invalidates every token.
         self._renew_at = 0
-        raise Unavailable(errors[0].get("error") if errors else f"HTTP status {answer.status}")
+        raise Unavailable(errors[0].get("error") if errors else f"HTTP status {response.status}")

@@ -7,7 +7,7 @@ import time
 from contextlib import suppress
 from typing import Any
 
-from .accounts import Refused
+from .accounts import Denied
 from .backend import Launch, Progress, SpawnFailure
 from .cluster import Cluster
 from .profiles import summary
@@ -115,8 +115,8 @@ class SlurmSpawner:
             try:
                 job = await self._find()
                 self._message = await self._submit(launch) if job is None else self._progress(job)
-            except Refused as refusal:
-                raise SpawnFailure(f"You cannot submit SLURM jobs: {refusal}") from None
+            except Denied as denial:
+                raise SpawnFailure(f"You cannot submit SLURM jobs: {denial}") from None
             except Unavailable:
                 # A job that has reported its port needs no controller.
                 if self._url is None:
@@ -141,13 +141,13 @@ class SlurmSpawner:
     async def is_alive(self) -> bool:
         try:
             job = await self._find()
-        except Refused:
+        except Denied:
             # The user is disabled. The server exits once the hub has revoked its token.
             return False
         return job is not None and job.is_alive
 
     async def remove(self) -> None:
-        with suppress(Refused):
+        with suppress(Denied):
             job = await self._find()
             if job is not None and job.is_alive:
                 await self._slurm.cancel(job.id)

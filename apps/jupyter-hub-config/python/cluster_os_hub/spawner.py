@@ -9,7 +9,7 @@ from typing import Any
 from jupyterhub.spawner import Spawner
 from traitlets import Instance
 
-from .accounts import Refused
+from .accounts import Denied
 from .backend import Backend, Launch, Progress, SpawnFailure
 from .cluster import Cluster
 from .config import TRIAL_SERVER, Profile
@@ -25,7 +25,7 @@ from .web_client import TIMEOUT_SCALE, Unavailable, request
 START_SECONDS = round(max(3600, 900 * TIMEOUT_SCALE))
 TRIAL_SECONDS = round(300 * TIMEOUT_SCALE)
 #: How long the server may take to respond once its pod or job runs.
-ANSWER_SECONDS = 300 * TIMEOUT_SCALE
+RESPONSE_SECONDS = 300 * TIMEOUT_SCALE
 #: How long a start waits for a service that does not respond. A failover takes less.
 OUTAGE_SECONDS = 180 * TIMEOUT_SCALE
 ACCOUNT_SECONDS = 60 * TIMEOUT_SCALE
@@ -64,7 +64,7 @@ class ClusterSpawner(Spawner):
         slurm = SlurmRest(self.cluster.config.slurm_rest_url, self.cluster.accounts, self.user.name)
         try:
             nodes = await asyncio.wait_for(slurm.nodes(), FORM_SECONDS)
-        except (Unavailable, Refused, TimeoutError) as error:
+        except (Unavailable, Denied, TimeoutError) as error:
             self.log.warning("The start form cannot show what is free: %r", error)
             nodes = None
         return start_form(self.cluster.config, nodes, datetime.now(UTC))
@@ -122,24 +122,24 @@ class ClusterSpawner(Spawner):
         self.load_state({"spawner": profile.spawner})
         backend = self.backend
         assert backend is not None
-        began = last_answer = last_without_url = time.monotonic()
+        began = last_response = last_without_url = time.monotonic()
         while True:
             self._save()
             try:
                 progress = await backend.advance(launch)
-                last_answer = time.monotonic()
+                last_response = time.monotonic()
             except Unavailable as error:
                 system = "SLURM" if profile.spawner == "slurm" else "Kubernetes"
-                if time.monotonic() - last_answer > OUTAGE_SECONDS:
+                if time.monotonic() - last_response > OUTAGE_SECONDS:
                     raise SpawnFailure(f"{system} is not available ({error}). Try again later.") from None
                 progress = Progress(f"Waiting for {system}, which is not available ({error}).")
                 await asyncio.sleep(1)
             self._message = progress.message
             if progress.url is None:
                 last_without_url = time.monotonic()
-            elif await self._answers(progress.url):
+            elif await self._responds(progress.url):
                 return progress.url
-            elif time.monotonic() - last_without_url > ANSWER_SECONDS:
+            elif time.monotonic() - last_without_url > RESPONSE_SECONDS:
                 raise SpawnFailure(
                     f"The server runs, but the hub cannot reach it at {progress.url}. "
                     "Try again in safe mode, or ask an administrator to check that node."
@@ -171,7 +171,7 @@ class ClusterSpawner(Spawner):
             self.orm_spawner.state = state
             self.user.db.commit()
 
-    async def _answers(self, url: str) -> bool:
+    async def _responds(self, url: str) -> bool:
         try:
             return (await request("GET", f"{url}{self.server.base_url}api", {}, timeout=3)).status < 500
         except Unavailable:

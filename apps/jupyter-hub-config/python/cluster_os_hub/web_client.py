@@ -19,7 +19,7 @@ class Unavailable(Exception):
 
 
 @dataclass(frozen=True)
-class Answer:
+class Response:
     status: int
     body: bytes
 
@@ -34,7 +34,7 @@ class Answer:
 
 async def request(
     method: str, url: str, headers: Mapping[str, str], body: object = None, timeout: float = 10
-) -> Answer:
+) -> Response:
     # The shared client has ten slots. Requests to a dead node would delay the hub's own behind them.
     with closing(SimpleAsyncHTTPClient(force_instance=True)) as client:
         try:
@@ -50,4 +50,4 @@ async def request(
             )
         except (OSError, HTTPClientError) as error:
             raise Unavailable(str(error)) from None
-    return Answer(response.code, response.body)
+    return Response(response.code, response.body)

@@ -54,11 +54,11 @@ class Mock:
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 value = json.loads(body) if body.startswith(b"{") else None
                 path = urlsplit(self.path).path
-                answer = None if mock.down else mock.answer(self.command, path, value, self.headers)
-                if answer is None:
+                reply = None if mock.down else mock.respond(self.command, path, value, self.headers)
+                if reply is None:
                     return
-                data = answer[1] if isinstance(answer[1], bytes) else json.dumps(answer[1]).encode()
-                self.send_response(answer[0])
+                data = reply[1] if isinstance(reply[1], bytes) else json.dumps(reply[1]).encode()
+                self.send_response(reply[0])
                 self.send_header("Content-Type", "application/json")
                 self.send_header("Content-Length", str(len(data)))
                 self.end_headers()
@@ -97,7 +97,7 @@ class Accounts(Mock):
     def slurm_token(self, name):
         return f"{name}:{self.key}"
 
-    def answer(self, method, path, body, headers):
+    def respond(self, method, path, body, headers):
         if headers["Authorization"] != f"Bearer {HUB_TOKEN}":
             return 403, {"message": "wrong service account"}
         if body and "client" in body:
@@ -129,14 +129,14 @@ class Accounts(Mock):
 class Provider(Mock):
     claim = ""
 
-    def answer(self, method, path, body, headers):
+    def respond(self, method, path, body, headers):
         if path == "/token":
             return 200, {"access_token": "access", "token_type": "Bearer"}
         return 200, {"preferred_username": self.claim}
 
 
 class Slurm(Mock):
-    #: What happens to the next submissions: "unanswered" or "lost".
+    #: What happens to the next submissions: "no-response" or "lost".
     faults = ()
 
     def __init__(self, accounts):
@@ -174,9 +174,9 @@ class Slurm(Mock):
             environment |= {"SLURM_JOB_ID": str(self.last_id), "SLURM_MEM_PER_NODE": "512"}
             process = None if "partition" in job else start(["sh", "-c", job["script"]], environment)
             self.jobs[self.last_id] = {**job, "user": user, "process": process}
-        return None if fault == ("unanswered",) else (200, {"job_id": self.last_id, "errors": []})
+        return None if fault == ("no-response",) else (200, {"job_id": self.last_id, "errors": []})
 
-    def answer(self, method, path, body, headers):
+    def respond(self, method, path, body, headers):
         user = headers["X-SLURM-USER-NAME"]
         if headers["X-SLURM-USER-TOKEN"] != self.accounts.slurm_token(user):
             return 511, {"errors": [{"error_number": 1007, "error": "Protocol authentication error"}]}
@@ -236,7 +236,7 @@ class Kubernetes(Mock):
         status = {"phase": phase, "podIP": address, "containerStatuses": [{**container, "state": state}]}
         return {**pod, "spec": {**pod["spec"], "nodeName": "node-a"}, "status": status}
 
-    def answer(self, method, path, body, headers):
+    def respond(self, method, path, body, headers):
         match method, path.split("/")[4:]:
             case "POST", ["jupyterhub", "pods"]:
                 return self.create(body)

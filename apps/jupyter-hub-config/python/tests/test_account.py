@@ -87,8 +87,8 @@ def test_keys_and_the_signed_address_reach_the_accounts_service_unchanged(hub):
     sent = hub.accounts.forms[-1]
     assert [b64decode(one) for one in sent["add"]] == [b"PRIVATE", upload]
     assert (sent["remove"], sent["client"], sent["signature"]) == (["SHA256:a"], "192.0.2.7", "signed")
-    refused = browser.submit("/hub/account", current="wrong", **fields)
-    assert refused.status_code == 401 and "PRIVATE" not in refused.text
+    denied = browser.submit("/hub/account", current="wrong", **fields)
+    assert denied.status_code == 401 and "PRIVATE" not in denied.text
     assert "too large" in browser.submit("/hub/account", {"file": bytes(70000)}, **fields).text
 
 

@@ -86,8 +86,8 @@ def test_oidc_admits_only_cluster_users_and_idle_servers_are_culled(tmp_path):
         page = Browser(hub).open("/hub/login").text
         assert "&lt;script&gt;alert" in page and "password_input" not in page
         for claim in ("Ada", "stranger", "../setup", HOSTILE):
-            _, refused = log_in(claim)
-            assert refused.status_code == 403 and "<script>alert" not in refused.text
+            _, denied = log_in(claim)
+            assert denied.status_code == 403 and "<script>alert" not in denied.text
         browser, page = log_in("ada")
         assert page.url.endswith("/hub/spawn") and browser.open("/hub/admin").ok
         page = browser.open("/hub/account").text

@@ -89,7 +89,7 @@ def test_a_user_can_give_up_waiting_in_the_queue(hub):
 
 def test_a_failover_during_a_start_yields_one_job(hub):
     browser, before = hub.user("failover"), hub.slurm.last_id
-    hub.slurm.faults = ("lost", "unanswered")
+    hub.slurm.faults = ("lost", "no-response")
     assert "ready" in browser.start("slurm")
     assert hub.slurm.alive() == [before + 2]
 
