@@ -8,7 +8,7 @@ import { execa } from "execa";
 /** kubectl with a stolen node-agent certificate, on the machine that it was taken from. */
 export interface Thief {
   /** Runs kubectl as that node-agent. Returns the exit code and the combined output. */
-  kubectl(args: readonly string[]): Promise<{ readonly exitCode: number; readonly said: string }>;
+  kubectl(args: readonly string[]): Promise<{ readonly exitCode: number; readonly output: string }>;
 }
 
 const KUBECONFIG = "/run/stolen.kubeconfig";
@@ -42,7 +42,7 @@ export async function steal(machine: Machine, nodeName: string): Promise<Thief> 
     kubectl: async (args) => {
       const options = [`--kubeconfig=${KUBECONFIG}`, "--request-timeout=10s"];
       const { exitCode, stdout, stderr } = await machine.exec(["kubectl", ...options, ...args]);
-      return { exitCode, said: stdout + stderr };
+      return { exitCode, output: stdout + stderr };
     },
   };
 }

@@ -16,6 +16,6 @@ export async function stageBuilder(root: string): Promise<void> {
   const { stdout: libraries } = await execa(join(BUILDER_SOURCES, "libraries.sh"), { stderr: "inherit" });
   await cp(libraries, join(out, "libraries"), { recursive: true });
   for (const file of builderFiles()) await cp(join(BUILDER_SOURCES, file), join(out, file));
-  // The modes in a checkout depend on the umask of whoever cloned it.
+  // The modes in a checkout depend on the umask of the user who cloned it.
   await execa("chmod", ["--recursive", "u=rwX,go=rX", out]);
 }

@@ -60,7 +60,7 @@ export async function collectOwnFiles(out: string): Promise<void> {
   if (existsSync(join(SOURCES, "root"))) await cp(join(SOURCES, "root"), out, options);
   for await (const notebook of glob(join(REPOSITORY, "docs/examples/*.ipynb")))
     await cp(notebook, join(out, "share/examples", basename(notebook)));
-  // The modes in a checkout depend on the umask of whoever cloned it.
+  // The modes in a checkout depend on the umask of the user who cloned it.
   await execa("chmod", ["--recursive", "u=rwX,go=rX", out]);
 }
 

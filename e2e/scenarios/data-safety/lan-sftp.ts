@@ -13,9 +13,9 @@ mount -t overlay overlay -o "lowerdir=$1,upperdir=$PWD/scratch/upper,workdir=$PW
 mount -t tmpfs tmpfs "$root/dev" && touch "$root/dev/null" && mount --bind /dev/null "$root/dev/null"
 mkdir -p "$root/data" "$root/run/sshd" && mount --bind data "$root/data"
 cp host-key "$root/etc/" && install -m 644 key.pub "$root/etc/"
-chroot "$root" useradd --uid 2222 --home-dir /data --password '*' keeper && chown 2222 data
+chroot "$root" useradd --uid 2222 --home-dir /data --password '*' archive && chown 2222 data
 exec chroot "$root" /usr/sbin/sshd -D -e -f /dev/null -h /etc/host-key -o ListenAddress=${LAN.router}:${PORT} \\
-  -o AllowUsers=keeper -o AuthorizedKeysFile=/etc/key.pub -o 'Subsystem=sftp internal-sftp' -o ForceCommand=internal-sftp`;
+  -o AllowUsers=archive -o AuthorizedKeysFile=/etc/key.pub -o 'Subsystem=sftp internal-sftp' -o ForceCommand=internal-sftp`;
 
 export interface SftpServer extends AsyncDisposable {
   /** The argument of `cluster-os backup setup`. */
@@ -49,7 +49,7 @@ export async function serveSftp(lab: Lab, directory: string): Promise<SftpServer
     void server.then(({ stderr }) => reject(new Error(`the SFTP server exited: ${stderr}`)));
   });
   return {
-    target: `sftp://keeper@${LAN.router}:${PORT}//data/repository`,
+    target: `sftp://archive@${LAN.router}:${PORT}//data/repository`,
     keyFile: join(directory, "key"),
     async [Symbol.asyncDispose]() {
       server.kill();

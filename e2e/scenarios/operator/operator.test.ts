@@ -143,7 +143,7 @@ describe("clusternode-operator", function () {
     });
 
     it("is valid, and reads its own ClusterNode", async () => {
-      expect((await thief.kubectl(["get", "clusternode", worker])).said).to.include(worker);
+      expect((await thief.kubectl(["get", "clusternode", worker])).output).to.include(worker);
     });
 
     const merge = (patch: object): readonly string[] => ["--type=merge", `--patch=${JSON.stringify(patch)}`];
@@ -169,9 +169,9 @@ describe("clusternode-operator", function () {
     ];
     for (const [what, args] of forbidden) {
       it(`${what}: denied`, async () => {
-        const { exitCode, said } = await thief.kubectl(args());
+        const { exitCode, output } = await thief.kubectl(args());
         expect(exitCode).to.equal(1);
-        expect(said).to.include("(Forbidden)");
+        expect(output).to.include("(Forbidden)");
       });
     }
 
@@ -183,12 +183,12 @@ describe("clusternode-operator", function () {
         message: "",
         lastTransitionTime: "2026-01-01T00:00:00Z",
       };
-      const { exitCode, said } = await thief.kubectl([
+      const { exitCode, output } = await thief.kubectl([
         ...["patch", "clusternode", worker, "--subresource=status"],
         ...merge({ status: { conditions: [condition] } }),
       ]);
       expect(exitCode).to.equal(1);
-      expect(said).to.include("node-agent may not write the condition Ready");
+      expect(output).to.include("node-agent may not write the condition Ready");
     });
   });
 
