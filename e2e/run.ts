@@ -5,17 +5,13 @@
  *
  * A selector is a subject (`slurm`), one scenario (`slurm/auth`) or a group (`all`, `cluster`, `lab`, `resilience`, `long`).
  */
-import { spawnSync } from "node:child_process";
+import { runFiles } from "./run-files.ts";
 import { fileOf, findScenarios, select, SelectionError, splitArguments } from "./selection.ts";
 
 try {
   const { selectors, options } = splitArguments(process.argv.slice(2));
   const files = select(selectors, findScenarios()).map(fileOf);
-  const { status } = spawnSync(process.execPath, ["../tools/test/mocha.ts", ...files, ...options], {
-    cwd: import.meta.dirname,
-    stdio: "inherit",
-  });
-  process.exitCode = status ?? 1;
+  process.exitCode = runFiles(files, options, import.meta.dirname);
 } catch (error) {
   if (!(error instanceof SelectionError)) throw error;
   console.error(error.message);
