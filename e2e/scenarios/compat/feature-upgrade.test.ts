@@ -116,7 +116,7 @@ describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every fea
     it("a new pod reads the volume", () => data.expectNewPodReadsVolume());
     it("accounting records the end of the job, and a new job uses a new build", () =>
       data.expectNewJobAndBuild());
-    it("a new group gets a project folder and a SLURM account", () => data.expectNewGroup());
+    it("a new group gets a SLURM account", () => data.expectNewGroup());
     it("new notebooks run a cell in a pod and in a SLURM job", () => data.expectNewNotebooks());
   });
 });

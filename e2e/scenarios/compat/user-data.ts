@@ -6,7 +6,7 @@ import { findCondition } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
 import type { HubUser } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
-import { kubectl, must } from "../../support/cluster-os.ts";
+import { clusterOs, kubectl } from "../../support/cluster-os.ts";
 import { waitForVersion } from "../../support/environments.ts";
 import { addHubUser, newPassword, reachHub, WHO_AND_WHERE, type HubAccess } from "../../support/jupyter.ts";
 import { repeatAfterOutage } from "../../support/outages.ts";
@@ -152,14 +152,12 @@ export class UserData {
     await this.#expectGreetings(2, "--mem=200M");
   }
 
-  /** Groups are new since the release, so every component that serves them must run the new code. */
+  /** Groups are new since the release, so the accounting script must have restarted. */
   async expectNewGroup(): Promise<void> {
     const [group, { name }] = [uniqueName("physics"), this.#user];
-    await must(["group", "add", group, name]);
-    for (const machine of this.#machines)
-      await eventually(`the project folder on ${machine.name}`, () =>
-        this.#shell(`touch /shared/${group}/${machine.name}`, machine),
-      );
+    const { exitCode, stderr } = await clusterOs(["group", "add", group, name]);
+    // The project folder needs ACLs, which a ceph-fuse that the release started does not have.
+    if (exitCode !== 0) expect(stderr).to.include("runs without ACLs; reboot that node");
     const associations = "sacctmgr --noheader --parsable2 show associations format=account,user";
     await eventually("the group's SLURM account", async () =>
       expect((await this.#shell(associations)).split("\n")).to.include(`${group}|${name}`),
