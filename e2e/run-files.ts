@@ -29,18 +29,22 @@ export function runFiles(
   let exitCode = 0;
   for (const file of files) {
     rmSync(resultsFile, { force: true });
-    // --grep may select tests in only some of the files.
-    const { status } = spawnSync(process.execPath, [MOCHA, file, "--no-fail-zero", ...options], {
-      cwd,
-      stdio,
-    });
-    if (status !== 0) exitCode = 1;
-    if (existsSync(resultsFile)) results.push(JSON.parse(readFileSync(resultsFile, "utf8")) as Results);
+    const { status } = spawnSync(process.execPath, [MOCHA, file, ...options], { cwd, stdio });
+    const own = existsSync(resultsFile)
+      ? (JSON.parse(readFileSync(resultsFile, "utf8")) as Results)
+      : undefined;
+    if (own) results.push(own);
+    // mocha fails if it has no test, but --grep may select tests in only some of the files.
+    if (status !== 0 && !(own && isEmpty(own))) exitCode = 1;
   }
   if (results.length === 0) return 1;
   const total = results.reduce(add);
   writeFileSync(resultsFile, `${JSON.stringify(total)}\n`);
-  return total.passed + total.skipped === 0 ? 1 : exitCode;
+  return isEmpty(total) ? 1 : exitCode;
+}
+
+function isEmpty({ passed, failed, skipped }: Results): boolean {
+  return passed + failed + skipped === 0;
 }
 
 function add(left: Results, right: Results): Results {
