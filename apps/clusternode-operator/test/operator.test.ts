@@ -46,7 +46,7 @@ describe("clusternode-operator on a real API server", function () {
   let metrics: KubeMetrics;
   const stopping = new AbortController();
   let running: Promise<void> | undefined;
-  let writes = 0;
+  let lastWriteStartedAt = 0;
   let beat: NodeJS.Timeout | undefined;
 
   before(async function () {
@@ -65,9 +65,9 @@ describe("clusternode-operator on a real API server", function () {
     expect(bound.isDone, bound.stderr).to.equal(true);
     metrics = new KubeMetrics();
     operator = new KubeClient(await connectAs(api, OPERATOR_USER), {
-      onRequest: ({ method }) => {
+      onRequest: ({ method, durationMs }) => {
         // PUT is the renewal of its own lease.
-        if (!["GET", "PUT"].includes(method)) writes += 1;
+        if (!["GET", "PUT"].includes(method)) lastWriteStartedAt = performance.now() - durationMs;
       },
     });
     const objects = [
@@ -170,16 +170,17 @@ describe("clusternode-operator on a real API server", function () {
   });
 
   it("writes nothing while nothing changes but heartbeats", async () => {
-    // Wait for the Events of earlier actions, which are written last.
-    let settled = -1;
-    while (settled !== writes) {
-      settled = writes;
-      await delay(1000);
-    }
+    // The last write of the earlier tests is the Event of the second change to Ready.
+    await waitFor(async () => {
+      const { items } = await admin.list(RESOURCES.event, { namespace: "default" });
+      const ready = items.filter(({ reason }) => reason === "NodeReady");
+      return ready.reduce((sum, { series }) => sum + (series?.count ?? 1), 0) >= 2;
+    }, within("the last Event"));
+    const idleSince = performance.now();
     const { resourceVersion } = (await clusterNode()).metadata;
     await delay(3000);
     expect((await clusterNode()).metadata.resourceVersion).to.equal(resourceVersion);
-    expect(writes - settled).to.equal(0);
+    expect(lastWriteStartedAt).to.be.above(0).and.below(idleSince);
   });
 
   it("applies labels, taints and cordon from the spec, and preserves those of other clients", async () => {
