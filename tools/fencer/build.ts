@@ -1,9 +1,9 @@
 /**
- * Builds the program of libs/fencer into FILE:
+ * Builds the binary of libs/fencer into FILE:
  *
  *     node tools/fencer/build.ts FILE
  *
- * A result is kept by what it was made from, so this is quick when nothing changed, and two at once do no harm.
+ * The result is cached by a hash of its inputs. Concurrent builds are safe.
  */
 import { copyFile, mkdir, readdir, rename } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
@@ -21,7 +21,7 @@ const FLAGS = [
   `-ffile-prefix-map=${SOURCE}=.`,
 ];
 
-/** The built program, now or in an earlier build. */
+/** Returns the path of the binary, and builds it unless it is cached. */
 export async function fencer(): Promise<string> {
   const key = keyOf(await keyOfFiles(SOURCE, import.meta.filename), process.arch);
   const folder = await cachedBuild(join(CACHE, "fencer"), key, async (draft) => {
@@ -41,7 +41,7 @@ if (import.meta.main) {
   await deliver(await fencer(), resolve(file));
 }
 
-/** Whole or not at all: a program that runs keeps the old one. */
+/** Replaces `file` atomically. A running process keeps the old binary. */
 async function deliver(built: string, file: string): Promise<void> {
   await mkdir(dirname(file), { recursive: true });
   const draft = `${file}.${process.pid}`;

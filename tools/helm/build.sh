@@ -1,5 +1,5 @@
 #!/bin/sh
-# build.sh OUT: builds the helm pinned in go.mod as one static program, from its makers' source. It prints errors only.
+# build.sh OUT: builds the helm pinned in go.mod as one static binary, from the upstream source. It prints errors only.
 set -eu
 out=$(realpath -m "${1:?usage: build.sh OUT}")
 cd "$(dirname "$(readlink -f "$0")")"
@@ -8,7 +8,7 @@ command -v go >/dev/null || {
   exit 1
 }
 export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS=
-# Charts say for which Kubernetes they are, and helm takes that of its libraries, which only its own Makefile tells it.
+# helm checks a chart's Kubernetes version against that of its libraries. Only its own Makefile sets that, so it is set here.
 minor=$(sed -n 's|^\tk8s.io/client-go v0\.\([0-9]*\)\..*|\1|p' go.mod)
 kubernetes=helm.sh/helm/v3/pkg/chartutil.k8sVersion
 go build -mod=readonly -trimpath -buildvcs=false -o "$out" \

@@ -1,8 +1,8 @@
 #!/bin/bash
-# build.sh [--minor vX.Y] [--path | OUT]: upstream Kubernetes and etcd as one program (cmd/hyperkube), and the path of
-# the result on standard output. The result is kept by a hash of everything that decides it, so a second call takes no
-# time. With OUT, a copy goes there as well. With --path, only the path is printed, whether it is built or not. With
-# --minor, another minor version than the one that machines get: go-vX.Y.mod says which, for trying upgrades.
+# build.sh [--minor vX.Y] [--path | OUT]: builds upstream Kubernetes and etcd as one binary (cmd/hyperkube), and prints
+# its path. The result is cached by a hash of its inputs. With OUT, it is also copied there. With --path, only the path is
+# printed, whether it is built or not. With --minor, it builds the version that go-vX.Y.mod pins instead of the nodes'
+# default, for upgrade tests.
 set -euo pipefail
 
 cd "$(dirname "$(readlink -f "$0")")"
@@ -55,7 +55,7 @@ exec 9>"$cache/.lock"
 flock 9
 if [ -x "$built" ]; then deliver; fi
 
-# A killed build leaves its draft; we hold the lock, so nobody is writing one.
+# With the lock held, any draft is what a killed build left.
 rm -rf --one-file-system "$cache"/draft.*
 draft=$(mktemp -d "$cache/draft.XXXXXX")
 trap 'rm -rf --one-file-system "$draft"' EXIT

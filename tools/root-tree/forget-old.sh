@@ -1,6 +1,6 @@
 #!/bin/bash
-# forget-old.sh FOLDER PATTERN COUNT [PATH...]: of the folders in FOLDER whose names match PATTERN, removes all but the COUNT
-# newest, those of PATH, and those that something is mounted from: a machine runs on them.
+# forget-old.sh DIRECTORY PATTERN COUNT [PATH...]: removes the subdirectories of DIRECTORY whose names match PATTERN. It keeps
+# the COUNT newest, each PATH, and any that a mount uses, because a lab machine may be running on it.
 set -euo pipefail
 folder=$1 pattern=$2 count=$3
 shift 3

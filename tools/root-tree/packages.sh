@@ -1,7 +1,7 @@
 #!/bin/bash
-# packages.sh SUITE PACKAGES OUT: a minimal Debian of that suite with those packages (separated by commas) in the new
-# folder OUT. Needs root and the network. The mirror is whatever this system's apt uses for the Debian archive, or
-# $CLUSTER_OS_DEBIAN_MIRROR; the tree does not remember it.
+# packages.sh SUITE PACKAGES OUT: installs a minimal Debian SUITE with PACKAGES (separated by commas) into the new
+# directory OUT. Needs root and the network. The mirror is whatever this system's apt uses for the Debian archive, or
+# $CLUSTER_OS_DEBIAN_MIRROR; it is not recorded in the tree.
 set -euo pipefail
 suite=$1 packages=$2 out=$3
 
@@ -10,7 +10,7 @@ fail() {
   exit 1
 }
 
-# apt reads its own sources in all their formats, and tells whose archive each of them is.
+# apt reads its own sources in all their formats, and reports the label of each archive.
 find_mirror() {
   if [ -n "${CLUSTER_OS_DEBIAN_MIRROR:-}" ]; then
     echo "$CLUSTER_OS_DEBIAN_MIRROR"
@@ -25,7 +25,7 @@ command -v mmdebstrap >/dev/null || fail "needs mmdebstrap; install the package 
 mirror=$(find_mirror)
 [ -n "$mirror" ] || fail "found no Debian archive in apt's sources; run apt-get update, or set CLUSTER_OS_DEBIAN_MIRROR to a mirror's URL"
 
-# _apt may not read the caches of root's home. Its own mount namespace: a killed mmdebstrap leaves no mount behind.
+# _apt may not read the caches of root's home. With its own mount namespace, a killed mmdebstrap leaves no mount behind.
 exec nice unshare --mount --propagation slave mmdebstrap \
   --mode=root --variant=minbase --format=directory --include="$packages" \
   --aptopt='APT::Sandbox::User "root"' \

@@ -1,5 +1,5 @@
 #!/bin/sh
-# build.sh OUT: builds the wireguard-go pinned in go.mod as one static program. It prints errors only.
+# build.sh OUT: builds the wireguard-go pinned in go.mod as one static binary. It prints errors only.
 set -eu
 out=$(realpath -m "${1:?usage: build.sh OUT}")
 cd "$(dirname "$(readlink -f "$0")")"
@@ -10,14 +10,14 @@ command -v go >/dev/null || {
 export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS=
 module=golang.zx2c4.com/wireguard
 mkdir -p "$(dirname "$out")"
-# Beside the result and renamed, so that a build that is killed or two at once leave no half program.
+# Build beside the result and rename, so that a killed or concurrent build leaves no partial binary.
 draft=$(mktemp "$out.XXXXXX")
 changed=$(mktemp -d)
 trap 'rm -rf "$draft" "$changed"' EXIT
 
-# It forgets the interface of a link-local address that it sends to, and the kernel then takes the first with such addresses: the
-# second card's peers are never reached, and all are lost once the cable's interface was down and up again, because then the first is
-# the mesh itself. One line more, where it makes the address to send to, keeps the interface.
+# wireguard-go drops the zone of a link-local destination, so the kernel uses the first interface with such addresses. Peers on a
+# second NIC are then unreachable. After the wired interface has gone down and up, all peers are, because the mesh interface is then
+# the first. This patch adds one line that keeps the zone where the destination address is built.
 go mod download "$module"
 cp -r --no-preserve=mode "$(go list -m -f '{{.Dir}}' "$module")" "$changed/source"
 cp go.mod go.sum "$changed"

@@ -48,7 +48,7 @@ class Sources:
         return url if channel is None else self._mirrors[channel] + url.removeprefix(channel)
 
     def as_upload(self, url: str) -> str:
-        """Reverses `mirrored` for a local file, whose place differs in each build."""
+        """Reverses `mirrored` for a local file, whose path differs in each build."""
         return url.replace(self._mirrors[UPLOADS], UPLOADS)
 
     def headers(self, url: str) -> dict[str, str]:

@@ -15,7 +15,7 @@ type failureWatch struct{ hasFailed atomic.Bool }
 
 var failures failureWatch
 
-// follow ends the process if syncs keep failing, so that the node no longer counts as enforcing. A heartbeat starts each sync.
+// follow exits the process if syncs keep failing, so that the node no longer counts as enforcing. A heartbeat starts each sync.
 func (watch *failureWatch) follow(heartbeats <-chan *healthcheck.ControllerHeartbeat) {
 	count := 0
 	for range heartbeats {

@@ -16,7 +16,7 @@ import (
 
 var configurations = schema.GroupVersionResource{Group: "cluster-os.dev", Version: "v1alpha1", Resource: "clusterconfigurations"}
 
-// Run follows spec.networkPolicies of the ClusterConfiguration until ctx ends. The rules stay in the kernel afterwards,
+// Run follows spec.networkPolicies of the ClusterConfiguration until ctx is done. The rules stay in the kernel afterwards,
 // so a restart opens no gap.
 func Run(ctx context.Context) error {
 	klog.SetLogFilter(&failures)

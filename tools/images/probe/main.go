@@ -1,5 +1,5 @@
-// Command probe is the workload of our own cluster tests: it serves, asks and looks names up, so that a test can tell
-// from inside a pod whether Services, pod networks and cluster DNS work. Its answers are one line each.
+// Command probe is the workload of our own cluster tests: it serves HTTP, sends requests and resolves names, so that a test
+// can check from inside a pod whether Services, pod networks and cluster DNS work. Each response is one line.
 package main
 
 import (
@@ -38,7 +38,7 @@ func main() {
 }
 
 func run(arguments []string) error {
-	// The first process of a container has no default action for SIGTERM: without this a pod takes 30 s to end.
+	// The first process of a container has no default action for SIGTERM: without this a pod takes 30 s to stop.
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	switch {
@@ -123,7 +123,7 @@ func lookUp(ctx context.Context, name string) error {
 	return nil
 }
 
-// fill takes memory, a mebibyte after the other, and writes to every page of it, for only then is it taken.
+// fill allocates memory one mebibyte at a time. It writes to every page, because the kernel commits a page only then.
 func fill(ctx context.Context, text string) error {
 	mebibytes, err := strconv.Atoi(text)
 	if err != nil {

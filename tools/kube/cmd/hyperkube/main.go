@@ -1,6 +1,6 @@
-// Command hyperkube is upstream Kubernetes as one program: the name it is called by (or its first argument) picks the
-// component. One program means one download, one container image for every static pod, and one copy of its pages in
-// memory, which counts on a machine that runs all of them.
+// Command hyperkube is upstream Kubernetes as one binary: the name it is called by (or its first argument) picks the
+// component. One binary means one download, one container image for every static pod, and one copy of its pages in
+// memory, which matters on a node that runs all of them.
 package main
 
 import (
@@ -72,7 +72,7 @@ func runKubectl() {
 	}
 }
 
-// etcdutlCommand is what of etcd's offline tool is needed: to look at snapshots, and to make data of them.
+// etcdutlCommand is the needed subset of etcd's offline tool: inspecting snapshots, and restoring them.
 func etcdutlCommand() *cobra.Command {
 	root := &cobra.Command{Use: "etcdutl", SilenceUsage: true}
 	root.PersistentFlags().StringVarP(&etcdutl.OutputFormat, "write-out", "w", "simple", "json, simple or table")
