@@ -46,4 +46,22 @@ inside install -d -m 1777 /tmp/.slurm-jobs
 for path in /tmp /dev/shm "$runtime" /var/tmp /tmp/.slurm-jobs; do as grace fallocate -l 20M "$path/file"; done
 as ada fallocate -l 20M /tmp/other
 { limit 0 0 && limit 60 0 && as grace fallocate -l 200M /tmp/more && limit 0 0; } >"$seen/earlier-files"
+
+# From here on the node has 128 MiB, and /tmp and /dev/shm have half of that each.
+sed -i s/262144/32768/ "$root/usr/bin/getconf"
+for path in /tmp /dev/shm; do umount "$root$path" && mount -t tmpfs -o size=64M,nosuid tmpfs "$root$path"; done
+rm -r "$root/run/cluster-os-sessions-tmpfs"
+sizes() { inside df --block-size=1M --output=size /tmp /dev/shm | tail -n 2 | xargs; }
+inside install -d -m 1777 /tmp/.slurm-jobs
+{
+  as grace fallocate -l 60M /tmp/.slurm-jobs/file && login grace >/dev/null && sizes
+  rm "$root/tmp/.slurm-jobs/file"
+  for round in $(seq 16); do
+    login grace >/dev/null
+    for path in /tmp /dev/shm; do as grace fallocate -l 4M "$path/$round" 2>/dev/null || true; done
+  done
+  inside df --block-size=1M --output=used /tmp /dev/shm | tail -n 2 | xargs
+  rm "$root"/{tmp,dev/shm}/* && login grace >/dev/null && sizes
+  inside findmnt --noheadings --output=vfs-options /tmp | grep -o nosuid
+} >"$seen/many-logins"
 exit 0

@@ -21,6 +21,11 @@ describe("users' recurring jobs and sessions", () => {
       "2176\n2176",
     ],
     ["counts the files in memory from before a logout, once", "earlier-files", "196\n256\n128"],
+    [
+      "keeps /tmp and /dev/shm together to half of the memory over many logins, and restores their sizes",
+      "many-logins",
+      "64 64\n32 32\n64 64\nnosuid",
+    ],
   ] as const;
   for (const [title, name, expected] of table)
     it(title, async () => expect(await result(name)).to.equal(expected));
