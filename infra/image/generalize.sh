@@ -1,6 +1,6 @@
 #!/bin/bash
-# generalize.sh debian|ubuntu: the last step of provision.sh. Removes everything that identifies this machine or the build
-# host, so that each machine that boots the image creates its own.
+# generalize.sh debian|ubuntu: the last step of provision.sh. Removes everything that identifies this system or the build
+# host, so that each node that boots the image creates its own.
 set -euo pipefail
 shopt -s nullglob
 here=$(dirname "$(readlink -f "$0")")

@@ -12,13 +12,13 @@ until ctr --address "$socket" version >/dev/null 2>&1; do
   kill -0 "$containerd"
   tries=$((tries + 1))
   if [ "$tries" -gt 300 ]; then
-    echo "containerd did not answer" >&2
+    echo "containerd did not respond" >&2
     exit 1
   fi
   sleep 0.1
 done
-for folder in images pod-images; do
-  /usr/lib/cluster-os/libexec/import-images "/usr/lib/cluster-os/$folder"
+for directory in images pod-images; do
+  /usr/lib/cluster-os/libexec/import-images "/usr/lib/cluster-os/$directory"
 done
 kill "$containerd"
 wait "$containerd" || true

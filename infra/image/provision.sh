@@ -1,6 +1,6 @@
 #!/bin/bash
 # provision.sh DEB_DIRECTORY: turns the Debian 13 or Ubuntu 24.04 system that it runs in into a node image. It installs the
-# lists in packages/ and every .deb in DEB_DIRECTORY, enables a node's services, and removes the machine's identity.
+# lists in packages/ and every .deb in DEB_DIRECTORY, enables a node's services, and removes the host's identity.
 # The package cluster-os-image is what creates SSH host keys at boot and lets a node boot without a network.
 # Run it as root in a chroot or a build VM, with this whole directory present. It can be run again, also with fewer packages.
 #
@@ -54,14 +54,14 @@ add_firmware_component() {
 remove_cloud_kernel() {
   local kernels
   mapfile -t kernels < <(dpkg-query --show --showformat='${db:Status-Status} ${Package}\n' |
-    sed -n 's/^installed \(linux-image-.*cloud-amd64\)$/\1/p')
+    sed -n 's/^installed \(linux-image-.*cloud-[a-z0-9]*\)$/\1/p')
   if [ ${#kernels[@]} != 0 ]; then apt_get purge "${kernels[@]}"; fi
 }
 
 # install_distribution LIST...: installs the lists of every node, and those named.
 install_distribution() {
   apt-get update
-  install_lists common "$distribution" "$@"
+  install_lists common "common-$arch" "$distribution" "$@"
   if [ -e "$here/ensure-slurm.sh" ]; then bash "$here/ensure-slurm.sh"; fi
   install_lists slurm
 }
@@ -76,7 +76,7 @@ install_node() {
   if [ ${#kubeadm[@]} != 0 ]; then lists+=(kubeadm); fi
   if [ "$distribution" = debian ]; then
     add_firmware_component
-    lists+=(debian-hardware)
+    lists+=(debian-hardware "debian-hardware-$arch")
   fi
   install_distribution "${lists[@]}"
   remove_cloud_kernel
@@ -155,6 +155,8 @@ case $system in
   "debian 13" | "ubuntu 24.04") distribution=${system% *} ;;
   *) fail "this system is $system. Use Debian 13 or Ubuntu 24.04." ;;
 esac
+arch=$(dpkg --print-architecture)
+[ -e "$here/packages/common-$arch" ] || fail "this system's architecture is $arch. Use amd64 or arm64."
 
 block_services
 stop_node

@@ -1,6 +1,6 @@
 #!/bin/bash
 # build.sh image | usb [CONFIG]: builds the disk images of a node, or the stick and the ISO, into dist/ from the packages of
-# `make node`. See infra/image/README.md. Needs root.
+# `make node`, for the architecture CLUSTER_OS_ARCH. See infra/image/README.md. Needs root.
 set -euo pipefail
 umask 022
 
@@ -26,26 +26,30 @@ config=${2:+$(readlink -m -- "$2")}
 . "$here/../deps/lib.sh"
 PATH="$PWD/node_modules/.bin:$PATH"
 
+if [ "$target" = usb ] && [ "$arch" != amd64 ]; then
+  fail "the stick and the ISO exist only for x86-64. Build a disk image instead: make image ARCH=$arch" 2
+fi
+
 # The template's WiFi password is public.
 mode=644
 if [ -n "$config" ]; then mode=$(node --conditions=@cluster-os/source "$here/check-config.ts" "$config"); fi
 [ "$(id -u)" = 0 ] || fail "needs root, to create files with their owners and modes"
 
-cache="$caches/disk-image"
+cache="$caches/disk-image$suffix"
 mkdir -p "$cache" dist
 exec 9>"$cache/.lock"
 flock --nonblock 9 || { echo "Waiting for another image build ..." && flock 9; }
 
 # A killed build leaves only these two directories, and the next build removes them. Outputs appear complete or not at all.
 export DRAFT="$cache/draft"
-outputs="$PWD/dist/.disk-image"
+outputs="$PWD/dist/.disk-image$suffix"
 remove_drafts() { rm -rf --one-file-system "$DRAFT" "$outputs"; }
 remove_drafts
 trap remove_drafts EXIT
 mkdir -m 700 "$DRAFT" "$outputs"
 
 # isolated NAME TITLE COMMAND...: a step whose mounts and processes end with it.
-isolated() { step "image-$1" "$2" unshare --mount --propagation private --uts --pid --mount-proc --kill-child "${@:3}" 9>&-; }
+isolated() { step "image$suffix-$1" "$2" unshare --mount --propagation private --uts --pid --mount-proc --kill-child "${@:3}" 9>&-; }
 
 hash_files() { openssl dgst -sha256 -r "$@" | cut -d ' ' -f 1 | hash; }
 
@@ -70,9 +74,9 @@ add_layer() {
 build_debian() {
   step image-tools "Building the tools tree" tools/vm-image/build.sh tools
   TOOLS=$(tools/vm-image/build.sh --path tools)
-  step image-base "Installing Debian (several minutes)" tools/root-tree/build.sh --base
+  step "image$suffix-base" "Installing Debian (several minutes)" tools/root-tree/build.sh --base
 
-  local base inputs lists=(debian-hardware)
+  local base inputs lists=(debian-hardware "debian-hardware-$arch")
   [ "${KUBERNETES:-}" = k3s ] || lists+=(kubeadm)
   base=$(tools/root-tree/build.sh --base-path)
   inputs=$(hash_paths "${lists[@]/#/infra/image/packages/}" infra/image/*.rules tools/disk-image/debian-layer.sh tools/root-tree/{derive,lib}.sh)
@@ -86,26 +90,28 @@ build_tree() {
   version=$(node --print 'require("./package.json").version')
   packages=$(node tools/deb/packages.ts core feature)
   local node_debs=()
-  for deb in $packages; do node_debs+=("$PWD/dist/${deb}_${version}_amd64.deb"); done
-  for deb in "${node_debs[@]}"; do [ -f "$deb" ] || fail "$deb does not exist. Build it with: make node${KUBERNETES:+ KUBERNETES=$KUBERNETES}"; done
-  step cluster-os-image "Building the package cluster-os-image" node tools/deb/build.ts cluster-os-image
+  for deb in $packages; do node_debs+=("$PWD/dist/${deb}_${version}_$arch.deb"); done
+  for deb in "${node_debs[@]}"; do
+    [ -f "$deb" ] || fail "$deb does not exist. Build it with: make node${suffix:+ ARCH=$arch}${KUBERNETES:+ KUBERNETES=$KUBERNETES}"
+  done
+  step "cluster-os-image$suffix" "Building the package cluster-os-image" node tools/deb/build.ts cluster-os-image
   build_debian
 
   provisioning=$(hash_files "$recipe"/*.{sh,rules} "$recipe"/{apt,packages}/* "$here/provision-layer.sh")
   add_layer node "Installing the node packages" "${node_debs[@]}"
   # Each layer installs the template again, so only the top one depends on it.
   provisioning+=$(hash_files "$recipe/cluster-os.yaml")
-  add_layer image "Installing cluster-os-image" "$PWD/dist/cluster-os-image_${version}_amd64.deb"
+  add_layer image "Installing cluster-os-image" "$PWD/dist/cluster-os-image_${version}_$arch.deb"
 }
 
 compress() { tool pigz --keep "$@"; }
 
 build_image() {
-  local raw="$outputs/cluster-os-node.raw"
+  local raw="$outputs/cluster-os-node$suffix.raw"
   isolated disk "Writing the disk image" "$here/disk.sh" "$raw"
-  step image-qcow2 "Converting it to qcow2" tool qemu-img convert -f raw -O qcow2 "$raw" "${raw%.raw}.qcow2"
-  $quick || step image-gzip "Compressing it" compress "$raw"
-  publish cluster-os-node.{qcow2,raw,raw.gz}
+  step "image$suffix-qcow2" "Converting it to qcow2" tool qemu-img convert -f raw -O qcow2 "$raw" "${raw%.raw}.qcow2"
+  $quick || step "image$suffix-gzip" "Compressing it" compress "$raw"
+  publish "cluster-os-node$suffix".{qcow2,raw,raw.gz}
 }
 
 build_usb() {

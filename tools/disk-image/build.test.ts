@@ -38,6 +38,8 @@ describe("the disk image build", () => {
     [["stick"], {}, "usage:"],
     [["image", "cluster-os.yaml"], {}, "usage:"],
     [["usb"], { CLUSTER_OS_IMAGE_QUICK: "yes" }, "must be 0 or 1"],
+    [["usb"], { CLUSTER_OS_ARCH: "arm64" }, "only for x86-64. Build a disk image instead"],
+    [["image"], { CLUSTER_OS_ARCH: "riscv64" }, "arm64"],
     [["usb", "missing.yaml"], {}, "missing.yaml cannot be used: it cannot be read"],
   ] as const) {
     it(`refuses ${JSON.stringify({ args, env })} before it builds anything`, async () => {

@@ -17,6 +17,6 @@ exec "$repository/tools/root-tree/derive.sh" "$base" "$out" bash -euo pipefail -
   INITRD=No apt-get --yes dist-upgrade "$@"
   rm /usr/sbin/policy-rc.d
   install -D -m 644 -t /etc/udev/rules.d /run/build/infra/image/61-cluster-os-installer.rules
-  echo AMD64UCODE_INITRAMFS=early >>/etc/default/amd64-microcode
+  [ ! -e /etc/default/amd64-microcode ] || echo AMD64UCODE_INITRAMFS=early >>/etc/default/amd64-microcode
   update-initramfs -c -k "$(ls /usr/lib/modules)"
 ' debian-layer "${packages[@]}"

@@ -4,6 +4,15 @@ here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 recipe=$(readlink -f "$here/../../infra/image")
 MIB=$((1024 * 1024))
 
+# How each architecture boots. $suffix is part of the names of its outputs, logs and cache. $efi is UEFI's name for it, and
+# $root_type the partition type by which systemd-repart finds the root partition.
+arch=${CLUSTER_OS_ARCH:-amd64}
+case $arch in
+  amd64) suffix='' efi=x64 efi_platform=x86_64-efi has_bios=true root_type=4F68BCE3-E8CD-4DB1-96E7-FBCAF984B709 ;;
+  arm64) suffix=-arm64 efi=aa64 efi_platform=arm64-efi has_bios=false root_type=B921B045-1DF0-41C3-AF44-4C6F280D3FAE ;;
+  *) echo "No image can be built for the architecture \"$arch\". Use ARCH=amd64 or ARCH=arm64." >&2 && exit 2 ;;
+esac
+
 # tool COMMAND...: runs a program from the Debian 13 tree $TOOLS, with the host's files at their usual paths.
 tool() {
   # shellcheck disable=SC2016
@@ -38,10 +47,11 @@ make_fat() {
   tool mcopy -s -Q -i "$1@@$(($2 * MIB))" "$6"/* ::/
 }
 
-# copy_grub_files DIRECTORY: fills a /boot/grub with the modules for BIOS and UEFI.
+# copy_grub_files DIRECTORY: fills a /boot/grub with the modules for UEFI and, on x86, for BIOS.
 copy_grub_files() {
-  local platform
-  for platform in i386-pc x86_64-efi; do
+  local platform platforms=("$efi_platform")
+  if $has_bios; then platforms+=(i386-pc); fi
+  for platform in "${platforms[@]}"; do
     install -D -m 644 -t "$1/$platform" "$tree/usr/lib/grub/$platform"/*.{mod,lst}
   done
   install -D -m 644 -t "$1/fonts" "$tree/usr/share/grub/unicode.pf2"
@@ -50,9 +60,9 @@ copy_grub_files() {
 # copy_efi_loader DIRECTORY SEARCH: adds shim and the signed GRUB at the path that firmware boots without a boot entry.
 # SEARCH is the arguments with which GRUB's search command finds the file system that has /boot/grub.
 copy_efi_loader() {
-  install -D -m 644 "$tree/usr/lib/shim/shimx64.efi.signed" "$1/EFI/BOOT/BOOTX64.EFI"
-  install -D -m 644 "$tree/usr/lib/shim/mmx64.efi.signed" "$1/EFI/BOOT/mmx64.efi"
-  install -D -m 644 "$tree/usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed" "$1/EFI/BOOT/grubx64.efi"
+  install -D -m 644 "$tree/usr/lib/shim/shim$efi.efi.signed" "$1/EFI/BOOT/BOOT${efi^^}.EFI"
+  install -D -m 644 "$tree/usr/lib/shim/mm$efi.efi.signed" "$1/EFI/BOOT/mm$efi.efi"
+  install -D -m 644 "$tree/usr/lib/grub/$efi_platform-signed/grub$efi.efi.signed" "$1/EFI/BOOT/grub$efi.efi"
   # This path is built into the signed GRUB.
   install -d "$1/EFI/debian"
   # shellcheck disable=SC2016

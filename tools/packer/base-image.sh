@@ -18,7 +18,7 @@ flock --shared 9
 debian=$(find "$cache/disk-image" -maxdepth 1 -name 'debian-*' -printf '%T@ %p\n' | sort -n | tail -n 1 | cut -d ' ' -f 2-)
 if [ -z "$debian" ]; then
   debian="$work/debian"
-  tools/disk-image/debian-layer.sh debian-hardware kubeadm "$debian"
+  tools/disk-image/debian-layer.sh debian-hardware{,-amd64} kubeadm "$debian"
 fi
 
 # A layer on top makes it boot like a cloud image: cloud-init configures systemd-networkd and creates the host keys.

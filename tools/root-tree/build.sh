@@ -18,7 +18,7 @@ fail() {
 cache="$caches/root-tree"
 small_packages=$(lines "$repository/infra/containers/packages" | paste -s -d ,)
 small="$cache/packages-$({ echo "trixie $small_packages" && cat "$here/packages.sh"; } | hash)"
-base_packages=$(lines "$repository"/infra/image/packages/{common,debian,slurm} | paste -s -d ,)
+base_packages=$(lines "$repository"/infra/image/packages/{common,"common-${CLUSTER_OS_ARCH:-amd64}",debian,slurm} | paste -s -d ,)
 base="$cache/base-$({ echo "$base_packages" && cat "$here/base.sh"; } | hash)"
 lab="$cache/lab-$(lab_tree_key "$base" infra/lab/{masked-units,root} infra/deb/cluster-os-image/root/{etc,usr/lib})"
 

@@ -16,8 +16,9 @@ function entriesOf(list: string): readonly string[] {
 }
 
 const stickPackages = readdirSync(join(REPOSITORY, LISTS))
-  .filter((list) => list !== "ubuntu")
+  .filter((list) => list !== "ubuntu" && !list.endsWith("-arm64"))
   .flatMap((list) => entriesOf(`${LISTS}/${list}`));
+const hardwarePackages = ["", "-amd64"].flatMap((suffix) => entriesOf(`${LISTS}/debian-hardware${suffix}`));
 
 /** Returns the path of a tree, or skips the suite if the tree is not built. */
 async function builtTree(context: Mocha.Context, option: string): Promise<string> {
@@ -29,9 +30,7 @@ async function builtTree(context: Mocha.Context, option: string): Promise<string
 
 describe("the lab's package lists", () => {
   it("leave out exactly the stick's kernel, boot loaders and firmware", () => {
-    expect(entriesOf(`${LISTS}/debian-hardware`)).to.have.members(
-      stickPackages.filter((name) => HARDWARE.test(name)),
-    );
+    expect(hardwarePackages).to.have.members(stickPackages.filter((name) => HARDWARE.test(name)));
   });
 
   it("add no test tool that the stick has or that a Cluster-OS package asks for", () => {
@@ -55,9 +54,7 @@ describe("the lab's tree", () => {
     const status = await readFile(join(tree, "var/lib/dpkg/status"), "utf8");
     const matches = status.matchAll(/^Package: (\S+)\n(?:\w+: yes\n)*Status: install ok installed$/gm);
     const installed = new Set([...matches].map(([, name]) => name));
-    expect(stickPackages.filter((name) => !installed.has(name))).to.have.members([
-      ...entriesOf(`${LISTS}/debian-hardware`),
-    ]);
+    expect(stickPackages.filter((name) => !installed.has(name))).to.have.members(hardwarePackages);
   });
 
   it("has no identity and no config file", async () => {
