@@ -11,6 +11,14 @@ MINUTES ?= 30
 # Can be set only on the command line, because CONFIG is a common name in the environment.
 CONFIG =
 export CONFIG
+# amd64 (default) or arm64. Can be set only on the command line, like CONFIG. The build tools read CLUSTER_OS_ARCH.
+ARCH =
+export CLUSTER_OS_ARCH = $(ARCH)
+# Only these targets can work for another architecture. Tests and labs run this host's.
+CROSS_TARGETS = deps node image k3s-program release release-sources release-assets verify-prereqs install-prereqs
+ifneq ($(filter-out amd64,$(ARCH)),)
+$(foreach goal,$(filter-out $(CROSS_TARGETS),$(MAKECMDGOALS)),$(error "make $(goal)" runs only for amd64. Leave out ARCH=$(ARCH), or use it with "make node" or "make image"))
+endif
 # kubeadm (default) or k3s. The build tools and the lab read it from the environment.
 ifeq ($(origin KUBERNETES),command line)
 $(if $(filter-out kubeadm k3s,$(KUBERNETES)),$(error KUBERNETES must be kubeadm or k3s, not "$(KUBERNETES)"))
@@ -49,7 +57,7 @@ install-prereqs: ## Install what verify-prereqs reports as missing (as root)
 
 ##@ Build
 
-node: deps $(if $(filter k3s,$(KUBERNETES)),k3s-program) ## Build a node's Debian packages; KUBERNETES=k3s selects k3s, also for image, usb and cluster
+node: deps $(if $(filter k3s,$(KUBERNETES)),k3s-program) ## Build a node's Debian packages; ARCH=arm64 cross-builds them; KUBERNETES=k3s selects k3s, also for image, usb and cluster
 	@tools/deps/build.sh
 
 node-image: node ## Build the container image of a node, for docker and podman (as root)

@@ -23,6 +23,13 @@ packages=(
   mtools xorriso qemu-utils                              # make release reads the images
   gpg gpg-agent                                          # signing the apt mirror of the scenarios
 )
+if is_cross_build; then
+  packages+=(
+    "crossbuild-essential-$arch"                         # the C and C++ compilers
+    qemu-user-static arch-test                           # Debian's package scripts run under emulation
+  )
+fi
 
 if [ "${1:-}" = --list ]; then printf '%s\n' "${packages[@]}" && exit; fi
 install_packages apt "Installing Debian packages" "${packages[@]}"
+if [ "$(id -u)" = 0 ]; then enable_emulation; fi

@@ -2,7 +2,9 @@
 # shellcheck shell=bash
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.." || exit
 
-logs=${CLUSTER_OS_LOGS:-dist/logs}
+. tools/architecture/lib.sh
+
+logs=${CLUSTER_OS_LOGS:-dist/logs$arch_suffix}
 
 # step NAME TITLE COMMAND...: runs the command with its output in $logs/NAME.log, and prints one line with the title and the
 # time it took. A step that succeeds within three seconds prints nothing. A step that fails prints the end of its log.

@@ -1,11 +1,13 @@
 #!/bin/bash
 # build.sh [OPTION]: builds the Debian tree that all lab nodes share (infra/lab/README.md), and prints its path. Each tree is
-# cached by a hash of its inputs. Building needs root.
+# cached by a hash of its inputs. Building needs root. The lab runs only this host's architecture: if CLUSTER_OS_ARCH selects
+# another, the small tree is built and printed instead.
 #
 #   --base           builds and prints only the base tree, which the lab's trees and the disk images are derived from
+#   --packages       builds and prints only the small tree that container images take programs from
 #   --path           prints the path of the lab's tree, whether it is built or not
 #   --base-path      the same for the base tree
-#   --packages-path  the same for the small tree that container images take programs from
+#   --packages-path  the same for the small tree
 set -euo pipefail
 here=$(dirname "$(readlink -f "$0")")
 . "$here/lib.sh"
@@ -15,7 +17,7 @@ fail() {
   exit 1
 }
 
-cache="$caches/root-tree"
+cache="$caches/root-tree$arch_suffix"
 small_packages=$(lines "$repository/infra/containers/packages" | paste -s -d ,)
 small="$cache/packages-$({ echo "trixie $small_packages" && cat "$here/packages.sh"; } | hash)"
 base_packages=$(lines "$repository"/infra/image/packages/{common,"common-${CLUSTER_OS_ARCH:-amd64}",debian,slurm} | paste -s -d ,)
@@ -23,19 +25,20 @@ base="$cache/base-$({ echo "$base_packages" && cat "$here/base.sh"; } | hash)"
 lab="$cache/lab-$(lab_tree_key "$base" infra/lab/{masked-units,root} infra/deb/cluster-os-image/root/{etc,usr/lib})"
 
 case "$*" in
-  "" | --container) wanted=(small base lab) ;;
+  "" | --container) if is_cross_build; then wanted=(small); else wanted=(small base lab); fi ;;
+  --packages) wanted=(small) ;;
   --base) wanted=(base) ;;
   --path) echo "$lab" && exit 0 ;;
   --base-path) echo "$base" && exit 0 ;;
   --packages-path) echo "$small" && exit 0 ;;
-  *) fail "usage: build.sh [--base | --path | --base-path | --packages-path]" ;;
+  *) fail "usage: build.sh [--base | --packages | --path | --base-path | --packages-path]" ;;
 esac
 
-build_small() { "$here/packages.sh" trixie "$small_packages" "$1"; }
+build_small() { "$here/packages.sh" "$arch" trixie "$small_packages" "$1"; }
 build_base() {
   local sources
   mapfile -t sources < <(debian_sources)
-  "$here/base.sh" "$base_packages" "$1" "${sources[@]}"
+  "$here/base.sh" "$arch" "$base_packages" "$1" "${sources[@]}"
 }
 build_lab() { derive_lab_tree "$base" "$1" nspawn; }
 
@@ -49,6 +52,7 @@ for name in "${wanted[@]}"; do
   tree=${!name}
   if [ -d "$tree" ]; then continue; fi
   [ "$(id -u)" = 0 ] || fail "needs root, to create files with their owners and modes"
+  enable_emulation
   lock
   if [ -d "$tree" ]; then continue; fi
   # With the lock held, any draft is what a killed build left.

@@ -6,11 +6,12 @@
 # Never write to a file in either tree: mount an overlay on it.
 set -euo pipefail
 umask 022
+. "$(dirname "$(readlink -f "$0")")/lib.sh"
 # As process 1 of its own namespaces, a killed build leaves neither a mount nor a process behind.
 if [ $$ != 1 ] || [ -z "${IS_ISOLATED:-}" ]; then
+  enable_emulation
   IS_ISOLATED=1 exec unshare --mount --propagation private --uts --pid --mount-proc --kill-child "$0" "$@"
 fi
-. "$(dirname "$(readlink -f "$0")")/lib.sh"
 base=$1 out=$2
 
 work=$(mktemp -d "$out.XXXXXX")

@@ -1,6 +1,7 @@
 # Functions for the scripts that build Debian trees. Source it.
 # shellcheck shell=bash
 repository=$(readlink -f "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../..")
+. "$repository/tools/architecture/lib.sh"
 caches=${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}
 
 hash() { sha256sum | cut -d ' ' -f 1; }
@@ -62,10 +63,10 @@ END
 
 # in_chroot TREE COMMAND...: runs COMMAND in a tree that prepare_chroot has set up.
 in_chroot() {
-  local proxies
-  mapfile -t proxies < <(env | grep -E '^(https?|no)_proxy=')
+  local inherited
+  mapfile -t inherited < <(env | grep -E '^((https?|no)_proxy|QEMU_CPU)=')
   chroot "$1" /usr/bin/env -i PATH=/usr/sbin:/usr/bin LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive \
-    APT_CONFIG=/run/build/apt.conf "${proxies[@]}" "${@:2}"
+    APT_CONFIG=/run/build/apt.conf "${inherited[@]}" "${@:2}"
 }
 
 # lab_tree_key BASE PATH...: the cache key of a tree from derive_lab_tree. PATH are the inputs of its driver.

@@ -1,9 +1,9 @@
 #!/bin/bash
-# packages.sh SUITE PACKAGES OUT: installs a minimal Debian SUITE with PACKAGES (separated by commas) into the new
+# packages.sh ARCH SUITE PACKAGES OUT: installs a minimal Debian SUITE with PACKAGES (separated by commas) into the new
 # directory OUT. Needs root and the network. The mirror is whatever this system's apt uses for the Debian archive, or
 # $CLUSTER_OS_DEBIAN_MIRROR; it is not recorded in the tree.
 set -euo pipefail
-suite=$1 packages=$2 out=$3
+arch=$1 suite=$2 packages=$3 out=$4
 
 fail() {
   echo "tools/root-tree/packages.sh: $*" >&2
@@ -20,14 +20,14 @@ find_mirror() {
     awk '$1 == "Debian" && $2 == "main" { print $3; exit }'
 }
 
-[ "$(id -u)" = 0 ] || fail "needs root, to make a file system tree with its owners and modes"
+[ "$(id -u)" = 0 ] || fail "needs root, to create files with their owners and modes"
 command -v mmdebstrap >/dev/null || fail "needs mmdebstrap; install the package of that name"
 mirror=$(find_mirror)
 [ -n "$mirror" ] || fail "found no Debian archive in apt's sources; run apt-get update, or set CLUSTER_OS_DEBIAN_MIRROR to a mirror's URL"
 
 # _apt may not read the caches of root's home. With its own mount namespace, a killed mmdebstrap leaves no mount behind.
 exec nice unshare --mount --propagation slave mmdebstrap \
-  --mode=root --variant=minbase --format=directory --include="$packages" \
+  --mode=root --variant=minbase --format=directory --architectures="$arch" --include="$packages" \
   --aptopt='APT::Sandbox::User "root"' \
   --aptopt='APT::Install-Recommends "false"' \
   --aptopt='Acquire::Languages "none"' \
