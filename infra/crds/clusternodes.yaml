@@ -65,6 +65,11 @@ spec:
           jsonPath: .status.versions.kernel
           description: Kernel release.
           priority: 1
+        - name: Arch
+          type: string
+          jsonPath: .status.capabilities.architecture
+          description: CPU architecture.
+          priority: 1
       schema:
         openAPIV3Schema:
           type: object
@@ -178,6 +183,12 @@ spec:
                   description: Hardware of the node.
                   type: object
                   properties:
+                    architecture:
+                      description: CPU architecture. Absent on older nodes, which are amd64.
+                      type: string
+                      enum:
+                        - amd64
+                        - arm64
                     cpu:
                       type: integer
                       minimum: 0

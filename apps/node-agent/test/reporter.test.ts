@@ -107,6 +107,26 @@ describe("reporter", () => {
     expect(kube.status?.capabilities).to.deep.equal(capabilities);
   });
 
+  it("leaves only the architecture out until the CRD declares it", async () => {
+    const released = { ...CAPABILITIES, cpuTopology: { sockets: 1, cores: 8 } };
+    const capabilities = { ...released, architecture: "amd64" } as const;
+    const older = {
+      readNode: () => kube.readNode(),
+      applyStatus: async (status: ClusterNodeStatus) => {
+        if (!status.capabilities?.architecture) return kube.applyStatus(status);
+        throw new KubeError(".status.capabilities.architecture: field not declared in schema", {
+          status: 500,
+        });
+      },
+    };
+    reporter = start({ capabilities: async () => capabilities });
+    await reporter.round(older, signal);
+    expect(kube.status?.capabilities).to.deep.equal(released);
+    now += 60_000;
+    await reporter.round(kube, signal);
+    expect(kube.status?.capabilities).to.deep.equal(capabilities);
+  });
+
   it("leaves only the newer fields of storage out until the CRD declares them", async () => {
     const released = { mount: { state: "Mounted" }, cluster: { health: "HEALTH_ERR" } };
     const storage = { ...released, disks: [], cluster: { ...released.cluster, damaged: true } };

@@ -7,7 +7,7 @@ const CONDITIONS: readonly string[] = ["Ready", "StorageMounted"];
 export function trimClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
   if (status === undefined) return object;
   const { capabilities, addresses, slurm, storage, environments, conditions } = status;
-  const { cpu, cpuTopology, memory, gpus, gpuDevices } = capabilities ?? {};
+  const { architecture, cpu, cpuTopology, memory, gpus, gpuDevices } = capabilities ?? {};
   return {
     ...object,
     status: {
@@ -17,6 +17,7 @@ export function trimClusterNode({ status, ...object }: ClusterNodeObject): Clust
               cpu,
               memory,
               gpus,
+              ...(architecture && { architecture }),
               ...(cpuTopology && { cpuTopology }),
               ...(gpuDevices && { gpuDevices }),
             },

@@ -3,7 +3,7 @@ import { readDisks } from "./disks.ts";
 import { isDiscrete, readAllGpus } from "./gpus.ts";
 import { readLinks } from "./links.ts";
 import { readMemoryBytes } from "./memory.ts";
-import { countCpus, readCpuTopology } from "./cpus.ts";
+import { countCpus, hostArchitecture, readCpuTopology } from "./cpus.ts";
 
 const MIB = 2 ** 20;
 
@@ -11,6 +11,7 @@ const MIB = 2 ** 20;
 export async function readCapabilities(root: string): Promise<NodeCapabilities> {
   const gpuDevices = await readAllGpus(root);
   return {
+    architecture: hostArchitecture(),
     cpu: await countCpus(root),
     cpuTopology: await readCpuTopology(root),
     memory: `${Math.floor((await readMemoryBytes(root)) / MIB)}Mi`,

@@ -1,6 +1,11 @@
 import { join } from "node:path";
-import type { NodeCapabilities } from "@cluster-os/api";
+import type { Architecture, NodeCapabilities } from "@cluster-os/api";
 import { listNames, readText } from "./kernel-files.ts";
+
+/** The architecture of this process, and therefore of the node's packages. */
+export function hostArchitecture(): Architecture {
+  return process.arch === "arm64" ? "arm64" : "amd64";
+}
 
 /** Counts the online logical CPUs from a list such as "0-3,8". Returns at least 1. */
 export async function countCpus(root: string): Promise<number> {

@@ -4,7 +4,7 @@ export { timeFlushes } from "./flush.ts";
 export { readGpus } from "./gpus.ts";
 export { readMemoryBytes } from "./memory.ts";
 export { rejectsModulesOf } from "./secure-boot.ts";
-export { countCpus } from "./cpus.ts";
+export { countCpus, hostArchitecture } from "./cpus.ts";
 export { readVersions, type HostVersions } from "./versions.ts";
 export { readLinks } from "./links.ts";
 export * from "./deprecated.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { NodeCapabilities } from "@cluster-os/api";
 import { expect } from "chai";
-import { countCpus, readCapabilities, readVersions } from "../src/index.ts";
+import { countCpus, hostArchitecture, readCapabilities, readVersions } from "../src/index.ts";
 
 const MIB = 2 ** 20;
 
@@ -82,6 +82,7 @@ describe("a host's hardware", () => {
   it("is read from /proc and /sys", async () => {
     await writeTree(SERVER);
     expect(await readCapabilities(root)).to.deep.equal({
+      architecture: hostArchitecture(),
       cpu: 16,
       cpuTopology: { sockets: 1, cores: 16 },
       memory: `${Math.floor(65863240 / 1024)}Mi`,
@@ -131,8 +132,23 @@ describe("a host's hardware", () => {
 
   it("falls back to defaults if all of these files are missing", async () => {
     const nothing = { cpu: 1, memory: "0Mi", gpus: 0, gpuDevices: [], disks: [], links: [] };
-    expect(await readCapabilities(root)).to.deep.equal({ ...nothing, cpuTopology: { sockets: 1, cores: 1 } });
+    expect(await readCapabilities(root)).to.deep.equal({
+      ...nothing,
+      architecture: hostArchitecture(),
+      cpuTopology: { sockets: 1, cores: 1 },
+    });
     expect(await readVersions(root)).to.deep.equal({ kernel: "unknown", os: "Linux" });
+  });
+
+  it("counts an ARM64 board whose firmware numbers no socket, or numbers it arbitrarily", async () => {
+    for (const socket of [-1, 36]) {
+      for (const cpu of [0, 1, 2, 3])
+        await writeTree({
+          [`sys/devices/system/cpu/cpu${cpu}/topology/physical_package_id`]: `${socket}\n`,
+          [`sys/devices/system/cpu/cpu${cpu}/topology/thread_siblings_list`]: `${cpu}\n`,
+        });
+      expect((await readCapabilities(root)).cpuTopology).to.deep.equal({ sockets: 1, cores: 4 });
+    }
   });
 
   it("counts sockets and cores, without the CPUs that are offline", async () => {

@@ -2,6 +2,7 @@ import type { NodeCapabilities } from "@cluster-os/api";
 
 /** The capabilities as the CRD of release 0.1.0 accepts them. Its operator would offer Intel's integrated graphics to jobs. */
 export function releasedCapabilities({
+  architecture: _architecture,
   cpuTopology: _,
   ...capabilities
 }: NodeCapabilities): NodeCapabilities {

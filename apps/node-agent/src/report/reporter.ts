@@ -51,7 +51,7 @@ const STALE_MS = 30_000;
 const REJECTED_MS = 30_000;
 
 /** What can be left out of the status. Two roles first lose only their newer fields, because the operators need the rest. */
-type Part = RoleName | "capabilities" | "newer-storage" | "newer-environments";
+type Part = RoleName | "capabilities" | "capabilities.architecture" | "newer-storage" | "newer-environments";
 
 type ReporterKube = Pick<AgentKube, "readNode" | "applyStatus">;
 
@@ -117,7 +117,11 @@ export class Reporter {
       this.#node.forget();
       const sent = observed.roles.filter(({ status }) => status !== undefined).map(({ name }) => name);
       const newer = observed.capabilities.cpuTopology ? (["capabilities"] as const) : [];
-      const rejected = rejectedRoles(error, [...sent, ...newer]);
+      // The CRD of the last release lacks only the architecture. Without the topology, SLURM would change the node's share.
+      const newest = observed.capabilities.architecture
+        ? rejectedRoles(error, ["capabilities.architecture"])
+        : [];
+      const rejected = newest.length > 0 ? newest : rejectedRoles(error, [...sent, ...newer]);
       if (rejected.length === 0) throw error;
       logger.warn("the API server rejected the status of a role; reporting the rest", {
         roles: rejected,
@@ -153,7 +157,7 @@ export class Reporter {
     const { status: node, at } = this.#poll.response;
     const capabilities = await this.#capabilities.get(now, host.capabilities);
     return {
-      capabilities: this.#isRejected("capabilities") ? releasedCapabilities(capabilities) : capabilities,
+      capabilities: this.#acceptedPartOf(capabilities),
       versions: await this.#versions.get(now, host.versions),
       node: node.mesh ? { ...node, mesh: this.#handshakes.correct(node.mesh, now, clock.wallTime()) } : node,
       isStale: now - at > this.#options.timeouts.ms(STALE_MS),
@@ -169,6 +173,12 @@ export class Reporter {
   #reject(part: Part): void {
     const newer = part === "storage" || part === "environments" ? (`newer-${part}` as const) : part;
     this.#rejectedAt.set(this.#isRejected(newer) ? part : newer, this.#options.clock.now());
+  }
+
+  #acceptedPartOf(capabilities: NodeCapabilities): NodeCapabilities {
+    if (this.#isRejected("capabilities")) return releasedCapabilities(capabilities);
+    const { architecture: _, ...older } = capabilities;
+    return this.#isRejected("capabilities.architecture") ? older : capabilities;
   }
 
   #withoutRejected(role: RoleReport): RoleReport {

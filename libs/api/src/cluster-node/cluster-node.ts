@@ -288,6 +288,13 @@ export const ClusterNode = {
       description: "Kernel release.",
       isWide: true,
     },
+    {
+      name: "Arch",
+      type: "string",
+      jsonPath: ".status.capabilities.architecture",
+      description: "CPU architecture.",
+      isWide: true,
+    },
   ],
   page: CLUSTER_NODE_PAGE,
 } as const satisfies ResourceDefinition;

@@ -1,3 +1,4 @@
+export * from "./architecture.ts";
 export * from "./cluster-node.ts";
 export * from "./node-capabilities.ts";
 export * from "./node-objects.ts";

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { listMap } from "../resources/lists.ts";
+import { Architecture } from "./architecture.ts";
 
 const Quantity = z.string().regex(/^[0-9]+(Ki|Mi|Gi|Ti)?$/);
 
@@ -47,6 +48,7 @@ const Link = z.object({
 
 /** A node's hardware. Only the links change while the node runs. */
 export const NodeCapabilities = z.object({
+  architecture: Architecture.optional().describe("CPU architecture. Absent on older nodes, which are amd64."),
   cpu: z.int().min(0).describe("Number of logical CPUs."),
   cpuTopology: z
     .object({
