@@ -11,7 +11,7 @@ cache="$caches/plain-debian"
 build_tree() {
   local out=$1 sources unit
   mapfile -t sources < <(debian_sources)
-  "$repository/tools/root-tree/base.sh" dbus,openssh-server,systemd-resolved,systemd-sysv,systemd-timesyncd "$out" "${sources[@]}"
+  "$repository/tools/root-tree/base.sh" "$arch" dbus,openssh-server,systemd-resolved,systemd-sysv,systemd-timesyncd "$out" "${sources[@]}"
   # apt has its defaults, so it installs recommended packages.
   rm -f "$out"/etc/apt/{sources.list,apt.conf.d/*mmdebstrap} "$out"/etc/ssh/ssh_host_* "$out/var/lib/dbus/machine-id"
   : >"$out/etc/machine-id"
