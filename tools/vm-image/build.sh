@@ -36,7 +36,9 @@ build_machine() {
   local base
   base=$("$root_tree/build.sh" --base) && derive_lab_tree "$base" "$1" qemu
 }
-build_tools() { "$root_tree/packages.sh" trixie "$packages" "$1" && find "$1/dev" -mindepth 1 -delete; }
+build_tools() {
+  "$root_tree/packages.sh" "$(dpkg --print-architecture)" trixie "$packages" "$1" && find "$1/dev" -mindepth 1 -delete
+}
 
 [ "$(id -u)" = 0 ] || fail "needs root, to create files with their owners and modes"
 mkdir -p "$cache"
