@@ -1,13 +1,24 @@
 /** The small Debian 13 root of the notebook image. Its Python also builds the server tree. */
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { execa } from "execa";
+import { architectureNamed, TARGET, type Architecture } from "../architecture/index.ts";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 
 /** Where nodes have the server tree, and where pods mount it. */
 export const SERVER_TREE = "/usr/lib/cluster-os/jupyter";
 export const PYTHON = "python3.13";
+/** The platform whose wheels pip selects and accepts. */
+export const PLATFORM = `linux-${TARGET.uname}`;
+
+/** The architecture of the build host. Its root's Python installs the wheels of every architecture, without emulation. */
+export const HOST = architectureNamed(undefined);
+
+/** Each architecture has its own directory, so that keys can be the same for all of them. */
+export function cacheOf(part: string, { suffix }: Architecture = TARGET): string {
+  return join(CACHE, `jupyter${suffix}`, part);
+}
 
 const BUILDER = join(REPOSITORY, "tools/root-tree/packages.sh");
 const PACKAGES = [
@@ -40,7 +51,7 @@ const HOST_FILES = [
 const EMPTIED = [
   "etc/apt/sources.list.d",
   // git depends on Perl's library only for gitweb. Every node would have to unpack it before the hub starts.
-  "usr/lib/x86_64-linux-gnu/perl",
+  "usr/lib/TRIPLET/perl",
   "usr/share/perl",
   "var/cache/apt",
   "var/cache/debconf",
@@ -53,32 +64,41 @@ export async function debianRootKey(): Promise<string> {
 }
 
 /** Needs root and the network, unless it is cached. */
-export async function debianRoot(): Promise<string> {
-  const directory = await cachedBuild(join(CACHE, "jupyter/debian"), await debianRootKey(), async (draft) => {
-    const root = join(draft, "root");
-    await execa(BUILDER, ["trixie", PACKAGES.join(","), root], { stdout: process.stderr, stderr: "inherit" });
-    for (const path of HOST_FILES) await rm(join(root, path), { force: true });
-    for (const path of EMPTIED) {
-      for (const name of await readdir(join(root, path)))
-        await rm(join(root, path, name), { recursive: true });
-    }
-    await writeFile(join(root, "etc/hosts"), "127.0.0.1 localhost\n::1 localhost\n");
-    await mkdir(join(root, SERVER_TREE), { recursive: true });
-  });
+export async function debianRoot(architecture: Architecture = TARGET): Promise<string> {
+  const directory = await cachedBuild(
+    cacheOf("debian", architecture),
+    await debianRootKey(),
+    async (draft) => {
+      const root = join(draft, "root");
+      await execa(BUILDER, [architecture.debian, "trixie", PACKAGES.join(","), root], {
+        stdout: process.stderr,
+        stderr: "inherit",
+      });
+      for (const path of HOST_FILES) await rm(join(root, path), { force: true });
+      for (const path of EMPTIED.map((one) => one.replace("TRIPLET", architecture.triplet))) {
+        for (const name of await readdir(join(root, path)))
+          await rm(join(root, path, name), { recursive: true });
+      }
+      await writeFile(join(root, "etc/hosts"), "127.0.0.1 localhost\n::1 localhost\n");
+      await mkdir(join(root, SERVER_TREE), { recursive: true });
+    },
+  );
   return join(directory, "root");
 }
 
 /**
- * Runs the root's Python without a chroot. It evaluates markers and writes bytecode as a node would, and still sees this host's
- * pip configuration, resolver and certificates.
+ * Runs the Python of the host's root without a chroot. It selects wheels and writes bytecode as a node would, and still sees this
+ * host's pip configuration, resolver and certificates.
  */
-export async function runPython(root: string, args: readonly string[]): Promise<void> {
-  const libraries = join(root, "usr/lib/x86_64-linux-gnu");
+export async function runPython(args: readonly string[]): Promise<void> {
+  const root = await debianRoot(HOST);
+  const libraries = join(root, "usr/lib", HOST.triplet);
   const python = [join(root, "usr/bin", PYTHON), "-I", "-S", "-B"];
   await execa(
-    join(libraries, "ld-linux-x86-64.so.2"),
+    join(libraries, basename(HOST.loader)),
     ["--inhibit-cache", "--library-path", libraries, ...python, ...args],
     {
+      env: { _PYTHON_HOST_PLATFORM: PLATFORM },
       stdout: process.stderr,
       stderr: "inherit",
     },

@@ -1,6 +1,7 @@
 #!/bin/bash
-# install-wheels.sh ROOT WHEELS OUT PREFIX: fills the empty directory OUT with a virtual environment of the wheels in WHEELS, for
-# the path PREFIX. It runs in the Debian tree ROOT, without a network and without changing it. Needs root.
+# install-wheels.sh ROOT WHEELS OUT PREFIX PLATFORM: fills the empty directory OUT with a virtual environment of the wheels in
+# WHEELS, for the path PREFIX. It runs in the Debian tree ROOT, without a network and without changing it. Needs root.
+# PLATFORM, such as linux-aarch64, need not be that of ROOT: no code of the wheels runs, and bytecode is portable.
 set -euo pipefail
 
 if [ "${1:-}" != --isolated ]; then
@@ -8,14 +9,15 @@ if [ "${1:-}" != --isolated ]; then
   # A killed build leaves neither a mount nor a process behind.
   exec nice unshare --mount --net --pid --fork --kill-child --propagation slave "$0" --isolated "$@"
 fi
-root=$2 wheels=$3 out=$4 prefix=$5
+root=$2 wheels=$3 out=$4 prefix=$5 platform=$6
 
 mount --bind -o ro "$root" "$root"
 mount -t tmpfs tmpfs "$root/tmp"
 mount --bind "$wheels" "$root/mnt"
 mount --bind "$out" "$root$prefix"
 
-exec chroot "$root" env -i PATH=/usr/bin LANG=C.UTF-8 HOME=/tmp bash -euo pipefail -s "$prefix" <<'END'
+exec chroot "$root" env -i PATH=/usr/bin LANG=C.UTF-8 HOME=/tmp _PYTHON_HOST_PLATFORM="$platform" \
+  bash -euo pipefail -s "$prefix" <<'END'
 prefix=$1
 python3.13 -m venv --without-pip --without-scm-ignore-files "$prefix"
 pip=(/usr/share/python-wheels/pip-*.whl)

@@ -4,9 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
-import { CACHE } from "../deb/args.ts";
 import { SMALL_WHEEL, WRITE_SMALL_WHEEL } from "../test/small-wheel.ts";
-import { debianRoot, SERVER_TREE } from "./debian.ts";
+import { cacheOf, debianRoot, SERVER_TREE } from "./debian.ts";
 import { collectOwnFiles, environmentKey, stageServerTree } from "./server-tree.ts";
 
 /** `jupyter run` would give up after ten seconds. */
@@ -19,7 +18,7 @@ describe("the default kernel in the notebook image", function () {
 
   before(async function () {
     directory = await mkdtemp(join(tmpdir(), "cluster-os-kernel-"));
-    if (process.getuid?.() !== 0 || !existsSync(join(CACHE, "jupyter/environment", await environmentKey()))) {
+    if (process.getuid?.() !== 0 || !existsSync(join(cacheOf("environment"), await environmentKey()))) {
       console.log("      skipped: needs root, and a build of cluster-os-jupyter");
       this.skip();
     }

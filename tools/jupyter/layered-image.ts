@@ -5,6 +5,7 @@ import { copyFile, link, mkdir, mkdtemp, readFile, rm, stat, writeFile } from "n
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { execa } from "execa";
+import { TARGET } from "../architecture/index.ts";
 import { cachedBuild } from "../deb/cache.ts";
 import { packLayout, type Blob } from "../images/oci.ts";
 
@@ -95,7 +96,7 @@ export async function writeLayeredImage(
       mediaType: "application/vnd.oci.image.manifest.v1+json",
       config: {
         mediaType: "application/vnd.oci.image.config.v1+json",
-        ...(await addJson({ architecture: "amd64", os: "linux", config, rootfs })),
+        ...(await addJson({ architecture: TARGET.go, os: "linux", config, rootfs })),
       },
       layers: layers.map(({ digest, size }) => ({
         mediaType: "application/vnd.oci.image.layer.v1.tar",

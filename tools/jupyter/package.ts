@@ -2,6 +2,7 @@
 import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
+import { TARGET } from "../architecture/index.ts";
 import { REPOSITORY } from "../deb/args.ts";
 import { bundle } from "../deb/bundle.ts";
 import { keyOf, keyOfFiles } from "../deb/cache.ts";
@@ -28,7 +29,7 @@ export async function prepareJupyter(apps: string, version: string, work: string
   await collectOwnFiles(own);
   const references = await referencesOf(version, app, keyOf(await environmentKey(), await keyOfFiles(own)));
   return {
-    key: keyOf(JSON.stringify(references), await keyOfFiles(import.meta.dirname)),
+    key: keyOf(TARGET.debian, JSON.stringify(references), await keyOfFiles(import.meta.dirname)),
     async stage(root) {
       await stageServerTree(root, own);
       // Images are imported in the order of their names, and operators.tar must not wait for these.

@@ -3,9 +3,18 @@ import { existsSync } from "node:fs";
 import { cp, glob, mkdir, readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { execa } from "execa";
-import { CACHE, REPOSITORY } from "../deb/args.ts";
+import { REPOSITORY } from "../deb/args.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
-import { debianRoot, debianRootKey, PYTHON, runPython, SERVER_TREE } from "./debian.ts";
+import {
+  cacheOf,
+  debianRoot,
+  debianRootKey,
+  HOST,
+  PLATFORM,
+  PYTHON,
+  runPython,
+  SERVER_TREE,
+} from "./debian.ts";
 
 const SOURCES = join(REPOSITORY, "apps/jupyter-hub-config/python");
 const REQUIREMENTS = join(SOURCES, "requirements.txt");
@@ -19,30 +28,18 @@ export async function environmentKey(): Promise<string> {
 
 /** The requirements, installed and compiled. Needs root and the host's package index, unless it is cached. */
 export async function environment(): Promise<string> {
-  const directory = await cachedBuild(
-    join(CACHE, "jupyter/environment"),
-    await environmentKey(),
-    async (draft) => {
-      const root = await debianRoot();
-      const wheels = join(draft, "wheels");
-      const options = ["--require-hashes", "--only-binary=:all:", "--no-deps", "--quiet"];
-      await runPython(root, [
-        await pipOf(root),
-        "download",
-        ...options,
-        "-r",
-        REQUIREMENTS,
-        "--dest",
-        wheels,
-      ]);
-      await mkdir(join(draft, "tree"));
-      await execa(INSTALLER, [root, wheels, join(draft, "tree"), SERVER_TREE], {
-        stdout: process.stderr,
-        stderr: "inherit",
-      });
-      await rm(wheels, { recursive: true });
-    },
-  );
+  const directory = await cachedBuild(cacheOf("environment"), await environmentKey(), async (draft) => {
+    const root = await debianRoot(HOST);
+    const wheels = join(draft, "wheels");
+    const options = ["--require-hashes", "--only-binary=:all:", "--no-deps", "--quiet"];
+    await runPython([await pipOf(root), "download", ...options, "-r", REQUIREMENTS, "--dest", wheels]);
+    await mkdir(join(draft, "tree"));
+    await execa(INSTALLER, [root, wheels, join(draft, "tree"), SERVER_TREE, PLATFORM], {
+      stdout: process.stderr,
+      stderr: "inherit",
+    });
+    await rm(wheels, { recursive: true });
+  });
   return join(directory, "tree");
 }
 
@@ -75,5 +72,5 @@ export async function stageServerTree(root: string, own: string): Promise<void> 
   // Writing through a hard link would change the cache.
   await execa("cp", ["--recursive", "--remove-destination", `${own}/.`, tree]);
   const compile = ["-m", "compileall", "-q", "--invalidation-mode=checked-hash", "-s", root, "-p", "/"];
-  await runPython(await debianRoot(), [...compile, join(tree, SITE_PACKAGES, MODULE)]);
+  await runPython([...compile, join(tree, SITE_PACKAGES, MODULE)]);
 }

@@ -56,7 +56,9 @@ def user_environment(environ: Mapping[str, str]) -> dict[str, str]:
     # python and pip are the default kernel's. /etc/profile.d restores this in login shells.
     kernel = f"{sys.prefix}/kernel/bin"
     if "HOME" in environ and SAFE_MODE not in environ:
-        kernel += f":{environ['HOME']}/.local/share/cluster-os/python/_default/3.{sys.version_info.minor}/bin"
+        machine = os.uname().machine
+        version = f"3.{sys.version_info.minor}" + ("" if machine == "x86_64" else f"-{machine}")
+        kernel += f":{environ['HOME']}/.local/share/cluster-os/python/_default/{version}/bin"
     kept["NOTEBOOK_KERNEL_PATH"] = kernel
     path = f"{kernel}:{environ.get('PATH', '/usr/local/bin:/usr/bin:/bin')}:{sys.prefix}/bin"
     return {"LANG": "C.UTF-8", **kept, "SHELL": "/bin/bash", "PATH": path}
