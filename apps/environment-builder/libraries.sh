@@ -1,11 +1,13 @@
 #!/bin/bash
-# libraries.sh: prints the directory with the libraries of requirements.txt, and installs them unless they are cached.
+# libraries.sh [MACHINE]: prints the directory with the libraries of requirements.txt, and installs them unless they are cached.
+# MACHINE is x86_64 or aarch64. The default is this computer's.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")"
 umask 022
 
+machine=${1:-$(uname -m)}
 cache=${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}/environments/libraries
-libraries=$cache/$(cat requirements.txt libraries.sh | sha256sum | cut -c1-16)
+libraries=$cache/$machine-$(cat requirements.txt libraries.sh | sha256sum | cut -c1-16)
 
 install() {
   if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
@@ -16,7 +18,8 @@ install() {
   python3 -m venv --clear "$draft"
   # Wheels for the stable ABI work with every later Python.
   "$draft/bin/pip" install --quiet --disable-pip-version-check --require-hashes --only-binary :all: --no-deps --no-compile \
-    --python-version 3.11 --abi abi3 --platform manylinux2014_x86_64 --target "$draft/libraries" --requirement requirements.txt
+    --python-version 3.11 --abi abi3 --platform "manylinux2014_$machine" --platform "manylinux_2_28_$machine" \
+    --target "$draft/libraries" --requirement requirements.txt
   # The scripts contain the draft's path, and RECORD has their hashes.
   rm -r "${draft:?}"/libraries/{bin,*.dist-info/RECORD}
   mv "$draft/libraries" "$libraries"

@@ -99,14 +99,14 @@ class Builder:
         conda = solve_conda(request, self._network, self._scratch / "indexes")
         python = find(conda, "python")
         pip = self._solve_pip(request, conda, python) if python and request.pip.requirements else []
-        lock = Lock(conda, pip, request.variables)
+        lock = Lock(conda, pip, request.variables, request.id)
         self._settings.limits.check_download(lock.downloads)
         return lock
 
     def _solve_pip(self, request: Request, conda: list[Package], python: Package) -> list[Package | Source]:
         self._download(conda)
         self._events.progress("Solving", "Choosing the pip packages")
-        # The final prefix depends on the pip packages, so this tree serves only to choose them.
+        # The final prefix depends on the pip packages, so this tree is used only to choose them.
         work = self._scratch / "pip"
         sandbox = Sandbox(work / "tree", f"{ENVIRONMENTS}/solving", work / "tmp")
         link(conda, self._store, sandbox.tree, sandbox.prefix, self._unpacked)

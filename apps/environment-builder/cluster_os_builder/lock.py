@@ -11,7 +11,7 @@ from .document import Document
 from .failure import BuildError
 from .target import ENVIRONMENTS, PLATFORM
 
-# Raise this when a change of the builder makes the same packages give another image.
+# Raise this when a change of the builder produces a different image from the same packages.
 RECIPE_VERSION = 1
 # Only a lock with sources has this version. An older builder then rejects it, and does not leave them out.
 VERSION_WITH_SOURCES = 2
@@ -57,7 +57,7 @@ class Origin:
 
     def __post_init__(self) -> None:
         if not re.fullmatch("[0-9a-f]{40}|[0-9a-f]{64}", self.pin):
-            raise BuildError("InvalidRequest", f"{self.url} has no full commit or checksum. Make a new lock.")
+            raise BuildError("InvalidRequest", f"{self.url} has no full commit or checksum. Solve again.")
 
     @property
     def pin(self) -> str:
@@ -118,6 +118,7 @@ class Lock:
     conda: list[Package]  # in dependency order
     pip: list[Package | Source]  # the wheels, then the sources
     variables: dict[str, str]
+    assigned_id: str = ""  # gives the images of all architectures the same prefix
 
     @property
     def sources(self) -> list[Source]:
@@ -129,6 +130,8 @@ class Lock:
 
     @property
     def id(self) -> str:
+        if self.assigned_id:
+            return self.assigned_id
         # The image records the URLs of conda packages, but not those of pip packages.
         content = [RECIPE_VERSION, self.explicit(), _pins(self.pip), self.variables]
         return hashlib.sha256(json.dumps(content, sort_keys=True).encode()).hexdigest()[:16]
@@ -198,8 +201,8 @@ def _parse_pip(document: Document) -> list[Package | Source]:
     return [*map(_parse_package, document.children("pip")), *map(_parse_source, document.children("sources"))]
 
 
-def parse_lock(document: Document, variables: dict[str, str]) -> Lock:
+def parse_lock(document: Document, variables: dict[str, str], assigned_id: str = "") -> Lock:
     conda, pip = [_parse_package(item) for item in document.children("conda")], _parse_pip(document)
     if not conda or document.get("platform", "") != PLATFORM:
         raise document.invalid(f"it lists no packages for {PLATFORM}")
-    return Lock(conda, pip, variables)
+    return Lock(conda, pip, variables, assigned_id)

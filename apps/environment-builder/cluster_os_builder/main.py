@@ -17,6 +17,7 @@ from .lock import VERSION_WITH_SOURCES, parse_lock
 from .network import use_proxy
 from .request import read_request
 from .settings import parse_settings
+from .target import require_supported_host
 
 RESULTS = ("manifest.json", "image.sqfs", "lock.json", "lock.txt", "failure.json")
 COMMANDS = {
@@ -56,6 +57,7 @@ def _execute(options: Namespace, events: Events) -> dict[str, str]:
     for name in RESULTS:
         if options.out / name != options.lock:
             (options.out / name).unlink(missing_ok=True)
+    require_supported_host()
     settings = parse_settings(Document.read(options.settings) if options.settings else Document("", {}))
     use_proxy(settings.proxy_variables)
     scratch = options.work / "scratch"
@@ -71,7 +73,7 @@ def _execute(options: Namespace, events: Events) -> dict[str, str]:
         request = read_request(options.request)
         earlier = None
         if options.lock:
-            earlier = parse_lock(Document.read(options.lock, VERSION_WITH_SOURCES), request.variables)
+            earlier = parse_lock(Document.read(options.lock, VERSION_WITH_SOURCES), request.variables, request.id)
         command = builder.build if options.command == "build" else builder.lock
         return {"id": command(request, earlier).id}
     finally:

@@ -39,6 +39,7 @@ class Request:
     variables: dict[str, str]
     cuda: str
     imports: list[str]
+    id: str  # if empty, the ID is the hash of the lock
 
     def includes(self, package: str) -> bool:
         names = [str(spec.name.normalized) for spec in self.specs]
@@ -70,11 +71,14 @@ def read_request(path: Path) -> Request:
         variables=document.mapping("variables"),
         cuda=document.get("cuda", ""),
         imports=document.strings("imports"),
+        id=document.get("id", ""),
     )
     if not request.channels or not (request.specs or request.pip.requirements):
         raise document.invalid("it needs at least one channel and one dependency")
     if request.cuda and not re.fullmatch(r"[0-9]{1,4}(\.[0-9]{1,4})*", request.cuda):
         raise document.invalid("cuda must be a version such as 12.9")
+    if request.id and not re.fullmatch("[0-9a-f]{16}", request.id):
+        raise document.invalid("id must have 16 hexadecimal digits")
     for name, value in request.variables.items():
         if not re.fullmatch(r"[A-Za-z_][A-Za-z0-9_]*", name) or "\0" in value:
             raise document.invalid(f"the variable {name!r} has an invalid name or contains a NUL character")

@@ -1,7 +1,6 @@
 """Runs packages' code in bubblewrap: at the final prefix, without network, privileges or users' files."""
 
 import os
-import platform
 import shutil
 import subprocess
 import tempfile
@@ -26,9 +25,7 @@ done
 
 @cache
 def find_bubblewrap() -> list[str]:
-    """The start of a bwrap command that works on this computer."""
-    if (platform.system(), platform.machine()) != ("Linux", "x86_64"):
-        raise BuildError("SandboxUnavailable", "Environments can be built only on Linux for x86-64.")
+    """Returns the start of a bwrap command that works on this host."""
     command = [
         require_program("bwrap", "bubblewrap"),
         *("--unshare-user", "--unshare-net", "--unshare-pid", "--unshare-ipc", "--unshare-uts"),
@@ -36,7 +33,7 @@ def find_bubblewrap() -> list[str]:
         *("--die-with-parent", "--new-session", "--dev", "/dev"),
         *(argument for path in SYSTEM_PATHS for argument in ("--ro-bind-try", path, path)),
     ]
-    # The kernel denies a new /proc where parts of the present one are covered, as in a container.
+    # The kernel denies a new /proc if parts of the current one are masked, as in a container.
     for proc in (["--proc", "/proc"], ["--ro-bind", "/proc", "/proc"]):
         result = subprocess.run([*command, *proc, "/bin/true"], capture_output=True, text=True)
         if result.returncode == 0:

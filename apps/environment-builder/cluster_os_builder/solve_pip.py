@@ -1,4 +1,4 @@
-"""Runs pip's resolver, which leaves alone what conda has installed."""
+"""Runs pip's resolver, which keeps the packages that conda has installed."""
 
 import json
 import os
@@ -25,15 +25,15 @@ from .request import PipSection, canonical_name
 from .settings import Settings
 from .sources import UPLOADS
 from .store import download_failed
-from .target import GLIBC_MINOR
+from .target import GLIBC_MINOR, MACHINE
 
-# Gives the source package at a URL, and the text of its metadata.
+# Returns the source package at a URL, and the text of its metadata.
 Describe = Callable[[str], tuple[Source, str]]
 
 PLATFORMS = [
-    *(f"manylinux_2_{minor}_x86_64" for minor in range(GLIBC_MINOR, 4, -1)),
-    "manylinux2014_x86_64",
-    "linux_x86_64",
+    *(f"manylinux_2_{minor}_{MACHINE}" for minor in range(GLIBC_MINOR, 4, -1)),
+    f"manylinux2014_{MACHINE}",
+    f"linux_{MACHINE}",
 ]
 
 
@@ -49,7 +49,7 @@ class Pip:
     def solve(
         self, requirements: Sequence[Requirement], constraints: Sequence[Requirement], describe: Describe
     ) -> list[Package | Source]:
-        """The wheels, then the sources."""
+        """Returns the wheels, then the sources."""
         work = Path(tempfile.mkdtemp(dir=self.work))
         (work / "installed").mkdir()
         (work / "log").touch()  # pip may fail before it opens the log
@@ -137,16 +137,16 @@ def _environment(section: PipSection, settings: Settings, work: Path) -> dict[st
 
 
 def _explain(output: str, log: str, limit: int) -> BuildError:
-    words = output[max(output.find("ERROR:"), 0) :].strip()
+    errors = output[max(output.find("ERROR:"), 0) :].strip()
     if "File too large" in output:
         return BuildError(
             "TooLarge", f"A wheel is above the download limit of {format_size(limit)}. Remove it."
         )
     if "DO NOT MATCH THE HASHES" in output:
         return BuildError(
-            "ChecksumMismatch", f"A wheel has a wrong checksum. Try again, or use another index.\n{words}"
+            "ChecksumMismatch", f"A wheel has a wrong checksum. Try again, or use another index.\n{errors}"
         )
-    # pip treats an index that fails like one that lacks the package. Only its log tells them apart.
+    # pip treats an index that fails like one that lacks the package. Only its log distinguishes them.
     failed = re.search(r"Could not fetch URL \S+ (?!40[34]).*|HTTP error \d+ while getting.*", log)
     if failed:
         return BuildError(
@@ -155,7 +155,7 @@ def _explain(output: str, log: str, limit: int) -> BuildError:
             f"{failed[0].removesuffix(' - skipping')}",
         )
     misnamed = "".join(re.findall(r"Discarding .*has inconsistent name.*\n", log)[:1])
-    return BuildError("Unsolvable", f"{misnamed}{words}\nCheck the names and versions of the pip packages.")
+    return BuildError("Unsolvable", f"{misnamed}{errors}\nCheck the names and versions of the pip packages.")
 
 
 def _wheel(item: Document, network: Network, limit: int) -> Package:

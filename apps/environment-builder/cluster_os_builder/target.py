@@ -1,10 +1,19 @@
-"""The oldest system that nodes run. It is never detected, so a lock does not depend on the solving host."""
+"""The oldest system that nodes run. Only the architecture is detected, so a lock is valid on all its nodes."""
 
-from typing import Final
+import platform
+from typing import Final, Literal
 
-PLATFORM: Final = "linux-64"
+from .failure import BuildError
+
+MACHINE: Final = platform.machine()
+PLATFORM: Final[Literal["linux-64", "linux-aarch64"]] = "linux-aarch64" if MACHINE == "aarch64" else "linux-64"
 SUBDIRS: Final = (PLATFORM, "noarch")
 GLIBC_MINOR = 39
 LINUX = "6.8"
-MICROARCHITECTURE = "x86_64_v2"
+MICROARCHITECTURE = "aarch64" if MACHINE == "aarch64" else "x86_64_v2"
 ENVIRONMENTS = "/opt/cluster-os/envs"
+
+
+def require_supported_host() -> None:
+    if platform.system() != "Linux" or MACHINE not in ("x86_64", "aarch64"):
+        raise BuildError("SandboxUnavailable", "Environments can be built only on Linux for x86-64 or ARM64.")
