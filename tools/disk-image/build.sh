@@ -34,22 +34,23 @@ fi
 mode=644
 if [ -n "$config" ]; then mode=$(node --conditions=@cluster-os/source "$here/check-config.ts" "$config"); fi
 [ "$(id -u)" = 0 ] || fail "needs root, to create files with their owners and modes"
+enable_emulation
 
-cache="$caches/disk-image$suffix"
+cache="$caches/disk-image$arch_suffix"
 mkdir -p "$cache" dist
 exec 9>"$cache/.lock"
 flock --nonblock 9 || { echo "Waiting for another image build ..." && flock 9; }
 
 # A killed build leaves only these two directories, and the next build removes them. Outputs appear complete or not at all.
 export DRAFT="$cache/draft"
-outputs="$PWD/dist/.disk-image$suffix"
+outputs="$PWD/dist/.disk-image$arch_suffix"
 remove_drafts() { rm -rf --one-file-system "$DRAFT" "$outputs"; }
 remove_drafts
 trap remove_drafts EXIT
 mkdir -m 700 "$DRAFT" "$outputs"
 
 # isolated NAME TITLE COMMAND...: a step whose mounts and processes end with it.
-isolated() { step "image$suffix-$1" "$2" unshare --mount --propagation private --uts --pid --mount-proc --kill-child "${@:3}" 9>&-; }
+isolated() { step "image-$1" "$2" unshare --mount --propagation private --uts --pid --mount-proc --kill-child "${@:3}" 9>&-; }
 
 hash_files() { openssl dgst -sha256 -r "$@" | cut -d ' ' -f 1 | hash; }
 
@@ -74,7 +75,7 @@ add_layer() {
 build_debian() {
   step image-tools "Building the tools tree" tools/vm-image/build.sh tools
   TOOLS=$(tools/vm-image/build.sh --path tools)
-  step "image$suffix-base" "Installing Debian (several minutes)" tools/root-tree/build.sh --base
+  step image-base "Installing Debian (several minutes)" tools/root-tree/build.sh --base
 
   local base inputs lists=(debian-hardware "debian-hardware-$arch")
   [ "${KUBERNETES:-}" = k3s ] || lists+=(kubeadm)
@@ -92,9 +93,9 @@ build_tree() {
   local node_debs=()
   for deb in $packages; do node_debs+=("$PWD/dist/${deb}_${version}_$arch.deb"); done
   for deb in "${node_debs[@]}"; do
-    [ -f "$deb" ] || fail "$deb does not exist. Build it with: make node${suffix:+ ARCH=$arch}${KUBERNETES:+ KUBERNETES=$KUBERNETES}"
+    [ -f "$deb" ] || fail "$deb does not exist. Build it with: make node${arch_suffix:+ ARCH=$arch}${KUBERNETES:+ KUBERNETES=$KUBERNETES}"
   done
-  step "cluster-os-image$suffix" "Building the package cluster-os-image" node tools/deb/build.ts cluster-os-image
+  step cluster-os-image "Building the package cluster-os-image" node tools/deb/build.ts cluster-os-image
   build_debian
 
   provisioning=$(hash_files "$recipe"/*.{sh,rules} "$recipe"/{apt,packages}/* "$here/provision-layer.sh")
@@ -107,15 +108,15 @@ build_tree() {
 compress() { tool pigz --keep "$@"; }
 
 build_image() {
-  local raw="$outputs/cluster-os-node$suffix.raw"
+  local raw="$outputs/cluster-os-node$arch_suffix.raw"
   isolated disk "Writing the disk image" "$here/disk.sh" "$raw"
-  step "image$suffix-qcow2" "Converting it to qcow2" tool qemu-img convert -f raw -O qcow2 "$raw" "${raw%.raw}.qcow2"
-  $quick || step "image$suffix-gzip" "Compressing it" compress "$raw"
-  publish "cluster-os-node$suffix".{qcow2,raw,raw.gz}
+  step image-qcow2 "Converting it to qcow2" tool qemu-img convert -f raw -O qcow2 "$raw" "${raw%.raw}.qcow2"
+  $quick || step image-gzip "Compressing it" compress "$raw"
+  publish "cluster-os-node$arch_suffix".{qcow2,raw,raw.gz}
 }
 
 build_usb() {
-  cached live "Compressing the system" "$LAYERS $level $(hash_files "$here/live.sh" "$recipe/boot/find-medium.sh")" "$here/live.sh" "$level"
+  cached live "Compressing the system" "$LAYERS $level $(hash_files "$here/live.sh" "$recipe"/boot/{*-medium.sh,boot.ipxe})" "$here/live.sh" "$level"
   local inputs=("$result" "${config:-$recipe/cluster-os.yaml}")
   isolated stick "Writing the stick image" "$here/stick.sh" "${inputs[@]}" "$outputs/cluster-os-usb.img"
   $quick || step image-gzip "Compressing it" compress --fast "$outputs/cluster-os-usb.img"

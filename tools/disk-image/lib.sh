@@ -4,13 +4,11 @@ here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 recipe=$(readlink -f "$here/../../infra/image")
 MIB=$((1024 * 1024))
 
-# How each architecture boots. $suffix is part of the names of its outputs, logs and cache. $efi is UEFI's name for it, and
-# $root_type the partition type by which systemd-repart finds the root partition.
-arch=${CLUSTER_OS_ARCH:-amd64}
+# How each architecture boots. $efi is UEFI's name for it, and systemd-repart finds the root partition by $root_type.
+. "$here/../architecture/lib.sh"
 case $arch in
-  amd64) suffix='' efi=x64 efi_platform=x86_64-efi has_bios=true root_type=4F68BCE3-E8CD-4DB1-96E7-FBCAF984B709 ;;
-  arm64) suffix=-arm64 efi=aa64 efi_platform=arm64-efi has_bios=false root_type=B921B045-1DF0-41C3-AF44-4C6F280D3FAE ;;
-  *) echo "No image can be built for the architecture \"$arch\". Use ARCH=amd64 or ARCH=arm64." >&2 && exit 2 ;;
+  amd64) efi=x64 efi_platform=x86_64-efi has_bios=true root_type=4F68BCE3-E8CD-4DB1-96E7-FBCAF984B709 ;;
+  arm64) efi=aa64 efi_platform=arm64-efi has_bios=false root_type=B921B045-1DF0-41C3-AF44-4C6F280D3FAE ;;
 esac
 
 # tool COMMAND...: runs a program from the Debian 13 tree $TOOLS, with the host's files at their usual paths.
@@ -32,7 +30,7 @@ mount_tree() {
   mount -t overlay overlay -o "lowerdir=$LAYERS,upperdir=$upper,workdir=$work/overlay,index=off,metacopy=off,redirect_dir=off" "$tree"
 }
 
-in_tree() { chroot "$tree" /usr/bin/env -i PATH=/usr/sbin:/usr/bin LC_ALL=C.UTF-8 "$@"; }
+in_tree() { chroot "$tree" /usr/bin/env -i PATH=/usr/sbin:/usr/bin LC_ALL=C.UTF-8 ${QEMU_CPU:+"QEMU_CPU=$QEMU_CPU"} "$@"; }
 kernel_version() { basename "$tree"/usr/lib/modules/*; }
 size_in_mib() { du --summarize --total --apparent-size --block-size="$MIB" "$@" | tail -n 1 | cut -f 1; }
 
