@@ -29,7 +29,7 @@ endif
 .NOTPARALLEL:
 .PHONY: help help-all deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-snapshots bench-jupyter bench-environments bench-stick clean \
 	go k3s-program test-k3s bench-addons bench-mpi bench-pool bench-backup test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
-	image usb check-config test-usb test-usb-disks test-usb-pcs test-vm-all test-vm-jobs test-vm-storage release release-check-tag release-sources release-assets verify-prereqs install-prereqs packer-validate packer-build
+	image usb check-config test-usb test-usb-disks test-usb-pcs test-netboot test-arm64 test-vlan bench-netboot test-vm-all test-vm-jobs test-vm-storage release release-check-tag release-sources release-assets verify-prereqs install-prereqs packer-validate packer-build
 
 # "make help" shows these. "make help-all" shows every target that has a description, under the heading above it.
 COMMON_TARGETS = usb image node cluster down test fmt lint clean help-all
@@ -171,6 +171,16 @@ test-usb-disks: deps ## Install the signed release in dist/release on AHCI, NVMe
 test-usb-pcs: usb ## Test the stick on more emulated PCs: a disk with data, Secure Boot, WiFi, a cluster of two, a power cut
 	node tools/run-tests/main.ts scenarios:usb/disk-with-data scenarios:usb/two-pcs
 
+test-netboot: usb ## Install blank emulated PCs over the network from a lab node, by BIOS and by UEFI, and let one join
+	node tools/run-tests/main.ts scenarios:netboot
+
+test-arm64: node ## Build the ARM64 image, join an emulated ARM64 worker to an x86 server, and run jobs and pods on it
+	$(MAKE) image ARCH=arm64
+	node tools/run-tests/main.ts scenarios:arm64
+
+test-vlan: deps ## Form a cluster of virtual machines over a tagged VLAN
+	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm/vlan
+
 test-vm-all: deps ## Run every scenario for the lab's virtual machines, SLURM included
 	CLUSTER_OS_LAB=vm node tools/run-tests/main.ts builds scenarios:vm
 
@@ -247,6 +257,9 @@ bench-environments: node ## Measure software environments: import time, time to 
 
 bench-stick: deps ## Build the stick, and measure an emulated PC from power-on to its first job (as root)
 	node --conditions=@cluster-os/source bench/src/stick.ts
+
+bench-netboot: usb ## Compare an installation over the network with one from the stick, on an emulated PC (as root)
+	node --conditions=@cluster-os/source bench/src/netboot.ts
 
 # Reports a mistake in CONFIG before the long builds start.
 check-config: node_modules
