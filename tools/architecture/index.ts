@@ -22,7 +22,8 @@ export interface Architecture {
 }
 
 function parseRow(row: string, index: number): Architecture {
-  const [debian = "", triplet = "", uname = "", node = "", go = "", machine = "", loader = ""] = row.split(/ +/);
+  const [debian = "", triplet = "", uname = "", node = "", go = "", machine = "", loader = ""] =
+    row.split(/ +/);
   return {
     ...{ debian, triplet, uname, node, go, loader },
     elfMachine: Number(machine),
@@ -51,4 +52,12 @@ export function architectureNamed(name: string | undefined): Architecture {
 /** The architecture of this build. */
 export const TARGET: Architecture = architectureNamed(process.env["CLUSTER_OS_ARCH"]);
 
-export const IS_CROSS_BUILD: boolean = TARGET.node !== process.arch;
+/** The architecture of the build host, which is always the default one. */
+export const HOST: Architecture = architectureNamed(undefined);
+
+export const IS_CROSS_BUILD: boolean = TARGET !== HOST;
+
+/** The variables with which `go build` compiles for an architecture. */
+export function goEnvironment({ go, cc }: Architecture): Readonly<Record<string, string>> {
+  return { GOOS: "linux", GOARCH: go, CC: cc };
+}

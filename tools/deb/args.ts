@@ -1,6 +1,7 @@
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { TARGET } from "../architecture/index.ts";
 import { ALL_PACKAGES, PACKAGE_NAMES, type PackageName } from "./packages.ts";
 
 export const REPOSITORY = resolve(import.meta.dirname, "../..");
@@ -9,6 +10,11 @@ export const REPOSITORY = resolve(import.meta.dirname, "../..");
 export const CACHE =
   process.env["CLUSTER_OS_CACHE"] ??
   join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "cluster-os");
+
+/** A directory of the cache for files of the target architecture. Each architecture has its own, so that none evicts another. */
+export function cacheOf(name: string): string {
+  return join(CACHE, name + TARGET.suffix);
+}
 
 export interface Args {
   /** The output directory. */

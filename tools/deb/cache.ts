@@ -9,7 +9,7 @@ export function keyOf(...parts: readonly string[]): string {
   return hash.digest("hex");
 }
 
-/** Hashes files and directories: their relative names, permissions and content. */
+/** Hashes files and directories: their relative names, executable bits and content. The other bits depend on the umask. */
 export async function keyOfFiles(...paths: readonly string[]): Promise<string> {
   const parts: string[] = [];
   const visit = async (path: string, name: string): Promise<void> => {
@@ -17,7 +17,7 @@ export async function keyOfFiles(...paths: readonly string[]): Promise<string> {
     if (stats.isDirectory()) {
       for (const entry of (await readdir(path)).sort()) await visit(join(path, entry), `${name}/${entry}`);
     } else {
-      parts.push(name, String(stats.mode & 0o777), (await readFile(path)).toString("latin1"));
+      parts.push(name, String(stats.mode & 0o100 ? 0o755 : 0o644), (await readFile(path)).toString("latin1"));
     }
   };
   for (const path of paths) await visit(path, "");

@@ -1,13 +1,14 @@
 import { chmod, mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
+import { TARGET } from "../architecture/index.ts";
 import { REPOSITORY } from "./args.ts";
 
 export const C_FLAGS: readonly string[] = ["-std=c11", "-O2", "-Wall", "-Wextra", "-Werror", "-s"];
 
 export async function compileReservePorts(file: string): Promise<void> {
   await mkdir(dirname(file), { recursive: true });
-  await execa("gcc", [...C_FLAGS, "-o", file, "reserve-ports.c"], {
+  await execa(TARGET.cc, [...C_FLAGS, "-o", file, "reserve-ports.c"], {
     cwd: join(REPOSITORY, "infra/deb/cluster-os"),
   });
   await chmod(file, 0o755);
@@ -17,7 +18,7 @@ export async function compileReservePorts(file: string): Promise<void> {
 export async function stageFuseAcl(root: string): Promise<void> {
   const file = join(root, "usr/lib/cluster-os/fuse-acl.so");
   await mkdir(dirname(file), { recursive: true });
-  await execa("gcc", [...C_FLAGS, "-shared", "-fPIC", "-o", file, "fuse-acl.c"], {
+  await execa(TARGET.cc, [...C_FLAGS, "-shared", "-fPIC", "-o", file, "fuse-acl.c"], {
     cwd: join(REPOSITORY, "infra/deb/cluster-os-storage"),
   });
   await chmod(file, 0o644);

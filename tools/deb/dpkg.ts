@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
 import { execa } from "execa";
+import { TARGET } from "../architecture/index.ts";
 import { REPOSITORY } from "./args.ts";
 import type { PackageName } from "./packages.ts";
 import { isDropIn, type Units } from "./units.ts";
@@ -27,6 +28,7 @@ export async function pack({ name, version, kubernetes, units, root, file }: Pac
   await mkdir(control, { recursive: true });
   const values: Record<string, string> = {
     VERSION: version,
+    ARCHITECTURE: TARGET.debian,
     ...(kubernetes !== undefined && { KUBERNETES_VERSION: kubernetes }),
     INSTALLED_SIZE: String(await installedKib(root)),
     UNITS: units.enabled.join(" "),
@@ -57,13 +59,13 @@ async function conffilesOf(root: string): Promise<string[]> {
     .sort();
 }
 
-/** Writes a package to `destination` unless it is already there, and removes its other versions. Returns the path. */
+/** Writes a package to `destination` unless it is already there, and removes its other versions for that architecture. Returns the path. */
 export async function deliver(content: Buffer, destination: string): Promise<string> {
   const [directory, file] = [dirname(destination), basename(destination)];
   await mkdir(directory, { recursive: true });
-  const [name = ""] = file.split("_");
+  const [name = "", , ending = ""] = file.split("_");
   for (const other of await readdir(directory)) {
-    if (other.startsWith(`${name}_`) && other.endsWith(".deb") && other !== file)
+    if (other.startsWith(`${name}_`) && other.endsWith(`_${ending}`) && other !== file)
       await rm(join(directory, other));
   }
   if (existsSync(destination) && content.equals(await readFile(destination))) return destination;

@@ -1,6 +1,7 @@
 import { chmod, copyFile, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { execa } from "execa";
+import { TARGET } from "../architecture/index.ts";
 import { REPOSITORY } from "./args.ts";
 import { C_FLAGS } from "./compile.ts";
 
@@ -31,7 +32,7 @@ export async function stageNetworkDefaults(root: string): Promise<void> {
 
 function compiled(...sources: readonly string[]): (file: string) => Promise<unknown> {
   const flags = [...C_FLAGS, "-shared", "-fPIC"];
-  return (file) => execa("gcc", [...flags, "-o", file, ...sources], { cwd: SOURCES });
+  return (file) => execa(TARGET.cc, [...flags, "-o", file, ...sources], { cwd: SOURCES });
 }
 
 /** A command that is run through SSH reads no profile, so sshd sets the defaults. A login shell then refines them. */

@@ -71,6 +71,7 @@ export const PACKAGES = {
     kind: "image",
     units: [
       "cluster-os-{console,emulated,installer,setup,ssh-host-keys,wifi-retry}.*",
+      "cluster-os-setup-*",
       "{getty@*,iwd,systemd-networkd-wait-online}.service.d",
       "has-login",
       "rescue-getty",

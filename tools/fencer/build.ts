@@ -8,8 +8,9 @@
 import { copyFile, mkdir, readdir, rename } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { execa } from "execa";
-import { CACHE, REPOSITORY } from "../deb/args.ts";
-import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
+import { TARGET } from "../architecture/index.ts";
+import { cacheOf, REPOSITORY } from "../deb/args.ts";
+import { cachedBuild, keyOfFiles } from "../deb/cache.ts";
 
 const SOURCE = join(REPOSITORY, "libs/fencer/native");
 const NAME = "fencer";
@@ -23,13 +24,13 @@ const FLAGS = [
 
 /** Returns the path of the binary, and builds it unless it is cached. */
 export async function fencer(): Promise<string> {
-  const key = keyOf(await keyOfFiles(SOURCE, import.meta.filename), process.arch);
-  const folder = await cachedBuild(join(CACHE, "fencer"), key, async (draft) => {
+  const key = await keyOfFiles(SOURCE, import.meta.filename);
+  const directory = await cachedBuild(cacheOf("fencer"), key, async (draft) => {
     const sources = (await readdir(SOURCE)).filter((name) => name.endsWith(".c")).sort();
     const paths = sources.map((name) => join(SOURCE, name));
-    await execa("gcc", [...FLAGS, "-o", join(draft, NAME), ...paths]);
+    await execa(TARGET.cc, [...FLAGS, "-o", join(draft, NAME), ...paths]);
   });
-  return join(folder, NAME);
+  return join(directory, NAME);
 }
 
 if (import.meta.main) {

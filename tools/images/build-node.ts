@@ -9,6 +9,7 @@ import { copyFile, mkdir, readdir, readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { execa } from "execa";
+import { HOST } from "../architecture/index.ts";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 import { PACKAGE_NAMES } from "../deb/packages.ts";
@@ -21,7 +22,7 @@ const { version } = JSON.parse(await readFile(join(REPOSITORY, "package.json"), 
 };
 
 const dist = join(REPOSITORY, "dist");
-const packages = PACKAGE_NAMES.map((name) => `${name}_${version}_amd64.deb`);
+const packages = PACKAGE_NAMES.map((name) => `${name}_${version}_${HOST.debian}.deb`);
 const available = await readdir(dist).catch((): string[] => []);
 const missing = packages.filter((name) => !available.includes(name));
 if (missing.length > 0) {

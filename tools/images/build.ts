@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { execa } from "execa";
+import { goEnvironment, TARGET } from "../architecture/index.ts";
 import { assertDebianTree, iptablesEntries } from "./debian-tree.ts";
 import { corednsImage, kubeImage, kubeReferences, pauseImage, probeImage, REGISTRY } from "./images.ts";
 import { kubernetesVersion } from "./kubernetes-version.ts";
@@ -50,7 +51,7 @@ try {
   await rm(work, { recursive: true, force: true });
 }
 
-/** Returns the image references that this Kubernetes version's kubeadm expects. */
+/** Returns the image references that this Kubernetes version's kubeadm expects. A cross build runs it under emulation. */
 async function referencesOf(program: string): Promise<readonly string[]> {
   const version = await kubernetesVersion(program);
   const options = [`--image-repository=${REGISTRY}`, `--kubernetes-version=${version}`];
@@ -64,7 +65,7 @@ async function buildProbe(path: string): Promise<string> {
     ["build", "-mod=readonly", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", path, "."],
     {
       cwd: join(import.meta.dirname, "probe"),
-      env: { CGO_ENABLED: "0", GOOS: "linux", GOARCH: "amd64" },
+      env: { CGO_ENABLED: "0", ...goEnvironment(TARGET) },
     },
   );
   return path;

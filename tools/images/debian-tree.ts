@@ -1,21 +1,24 @@
+import { existsSync } from "node:fs";
 import { readdir, realpath } from "node:fs/promises";
-import { basename, join, relative, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { execa } from "execa";
+import { TARGET } from "../architecture/index.ts";
 import { withDebianRecords } from "./debian-records.ts";
 import type { ImageEntry } from "./image.ts";
 
 /** Debian's library directory on this architecture. The tree has a merged /usr, so /lib is usr/lib. */
-const LIBRARY_DIRECTORY = "usr/lib/x86_64-linux-gnu";
-const LOADER = `${LIBRARY_DIRECTORY}/ld-linux-x86-64.so.2`;
+const LIBRARY_DIRECTORY = `usr/lib/${TARGET.triplet}`;
+const LOADER = `${LIBRARY_DIRECTORY}/${basename(TARGET.loader)}`;
 
 /** The links of Debian's merged /usr, and the path at which programs expect their loader. */
 const LOADER_LINKS: readonly ImageEntry[] = [
-  { kind: "link", destination: "lib", target: "usr/lib" },
-  { kind: "link", destination: "lib64", target: "usr/lib64" },
+  ...[...new Set(["lib", dirname(TARGET.loader).slice(1)])].map(
+    (name) => ({ kind: "link", destination: name, target: `usr/${name}` }) as const,
+  ),
   {
     kind: "link",
-    destination: "usr/lib64/ld-linux-x86-64.so.2",
-    target: "../lib/x86_64-linux-gnu/ld-linux-x86-64.so.2",
+    destination: `usr${TARGET.loader}`,
+    target: relative(dirname(`usr${TARGET.loader}`), LOADER),
   },
 ];
 
@@ -61,27 +64,24 @@ export async function runtimeEntries(tree: string, program: string): Promise<rea
 }
 
 /**
- * File names of the shared libraries that `paths` need, as the tree's own loader resolves them inside the tree. Paths
- * are below the tree, or absolute. Throws if one is missing.
+ * Returns the file names of the shared libraries that `paths` need, directly or through other libraries, without the loader.
+ * Paths are below the tree, or absolute. It only reads the files, so it works for every architecture. Throws if one is missing.
  */
 async function librariesOf(tree: string, paths: readonly string[]): Promise<readonly string[]> {
-  const directory = join(tree, LIBRARY_DIRECTORY);
+  const directory = resolve(tree, LIBRARY_DIRECTORY);
   const found = new Set<string>();
-  for (const path of paths) {
-    const { stdout } = await execa(join(tree, LOADER), [
-      "--inhibit-cache",
-      "--library-path",
-      directory,
-      "--list",
-      resolve(tree, path),
-    ]);
-    for (const line of stdout.split("\n")) {
-      const [, name, location] = /^\s*(\S+) => (\S+)/.exec(line) ?? [];
-      if (name === undefined || location === undefined) continue;
-      if (!location.startsWith(`${resolve(directory)}/`))
-        throw new Error(`${path} needs ${name}, which is not in ${directory}`);
-      found.add(basename(name));
+  for (let unread = paths.map((path) => resolve(tree, path)); unread.length > 0;) {
+    const { stdout } = await execa("readelf", ["--dynamic", "--wide", ...unread], { env: { LC_ALL: "C" } });
+    const needed = new Set(stdout.match(/(?<=\(NEEDED\) +Shared library: \[)[^\]]+/g));
+    const added = [...needed].filter((name) => !found.has(name) && name !== basename(LOADER));
+    for (const name of added) {
+      if (!existsSync(join(directory, name)))
+        throw new Error(
+          `${paths[0]} needs ${name}, which is not in ${directory}. Add its package to that tree.`,
+        );
+      found.add(name);
     }
+    unread = added.map((name) => join(directory, name));
   }
   return [...found].sort();
 }

@@ -4,6 +4,7 @@ import { chmod, copyFile, mkdir, mkdtemp, rename, rm, stat, symlink, writeFile }
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { execa } from "execa";
+import { TARGET } from "../architecture/index.ts";
 import type { ImageDescription, ImageEntry } from "./image.ts";
 
 /** Fixes order, time, owner and format, so that the output is reproducible. */
@@ -29,7 +30,7 @@ export async function writeImage(image: ImageDescription, directory: string): Pr
     await mkdir(join(layout, "blobs/sha256"), { recursive: true });
     const layer = await addLayer(image.entries, work, layout);
     const config = await addBlob(layout, {
-      architecture: "amd64",
+      architecture: TARGET.go,
       os: "linux",
       config: {
         Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"],

@@ -2,6 +2,7 @@ import { cp, mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
+import { TARGET } from "../architecture/index.ts";
 import { runtimeEntries } from "./debian-tree.ts";
 import { packLayout, stageEntries, type Blob } from "./oci.ts";
 
@@ -44,7 +45,7 @@ async function buildah(work: string, context: string, reference: string, layout:
   // vfs copies whole layers, which is fine for three, and needs no kernel support.
   const store = ["--root", join(work, "store"), "--runroot", join(work, "run"), "--storage-driver", "vfs"];
   const how = ["--format", "oci", "--isolation", "chroot", "--layers", "--timestamp", "0"];
-  const what = ["--tag", reference, "--file", CONTAINERFILE, context];
+  const what = ["--platform", `linux/${TARGET.go}`, "--tag", reference, "--file", CONTAINERFILE, context];
   await execa("buildah", [...store, "build", "--quiet", "--pull=never", ...how, ...what]);
   const push = ["push", "--quiet", "--format", "oci"];
   await execa("buildah", [...store, ...push, reference, `oci:${layout}:image`]);

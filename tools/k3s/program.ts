@@ -5,13 +5,14 @@ import { access, chmod, constants, mkdir, mkdtemp, readFile, rename, rm } from "
 import { dirname, join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { execa } from "execa";
+import { TARGET } from "../architecture/index.ts";
 import { CACHE } from "../deb/args.ts";
 
 /** The release that is packaged. The driver in libs/kubernetes is written for it. */
 export const K3S_VERSION = "v1.34.9+k3s1";
 const RELEASES = "https://github.com/k3s-io/k3s/releases/download";
-const PROGRAM = "k3s";
-const CHECKSUMS = "sha256sum-amd64.txt";
+const PROGRAM = `k3s${TARGET.suffix}`;
+const CHECKSUMS = `sha256sum-${TARGET.go}.txt`;
 
 const OFFLINE_ADVICE =
   `Copy the files ${PROGRAM} and ${CHECKSUMS} of k3s ${K3S_VERSION} into one directory, ` +
@@ -51,7 +52,7 @@ export async function k3sProgram(source: K3sProgramSource): Promise<string> {
   });
   const { stdout } = await execa(path, ["--version"]);
   if (!stdout.includes(K3S_VERSION)) {
-    throw new K3sProgramError(`${path} says it is "${stdout.split("\n")[0]}", not ${K3S_VERSION}`);
+    throw new K3sProgramError(`${path} reports the version "${stdout.split("\n")[0]}", not ${K3S_VERSION}`);
   }
   return path;
 }
@@ -69,7 +70,7 @@ async function expectedChecksum(source: K3sProgramSource): Promise<string> {
 }
 
 async function checksumIn(file: string): Promise<string> {
-  const digits = /^([0-9a-f]{64}) [ *]k3s$/m.exec(await readFile(file, "utf8"))?.[1];
+  const digits = new RegExp(`^([0-9a-f]{64}) [ *]${PROGRAM}$`, "m").exec(await readFile(file, "utf8"))?.[1];
   if (digits === undefined)
     throw new K3sProgramError(`${CHECKSUMS} has no checksum for ${PROGRAM}. ${OFFLINE_ADVICE}`);
   return digits;
@@ -81,16 +82,16 @@ async function download(
   { mirror, cache = CACHE }: K3sProgramSource,
   accept: (draft: string) => Promise<unknown>,
 ): Promise<string> {
-  const folder = join(cache, "k3s", K3S_VERSION);
-  const path = join(folder, name);
+  const directory = join(cache, "k3s", K3S_VERSION);
+  const path = join(directory, name);
   if (existsSync(path)) return path;
   const url = URL.parse(
     `${(mirror || RELEASES).replace(/\/$/, "")}/${encodeURIComponent(K3S_VERSION)}/${name}`,
   );
   if (!url || !/^https?:$/.test(url.protocol))
     throw new K3sProgramError("K3S_MIRROR must be an http:// or https:// URL");
-  await mkdir(folder, { recursive: true });
-  const draft = join(await mkdtemp(join(folder, "draft.")), name);
+  await mkdir(directory, { recursive: true });
+  const draft = join(await mkdtemp(join(directory, "draft.")), name);
   try {
     await fetchFile(url, draft);
     await accept(draft);

@@ -6,6 +6,7 @@
 set -euo pipefail
 
 cd "$(dirname "$(readlink -f "$0")")"
+. ../architecture/lib.sh
 
 fail() {
   echo "tools/kube/build.sh: $*" >&2
@@ -30,9 +31,9 @@ esac
 [ $# -le 1 ] || fail "$usage"
 version=$(sed -n 's|^\tk8s.io/kubernetes \(v[0-9.]*\)$|\1|p' "$modules.mod")
 IFS=. read -r major minor _ <<<"${version#v}"
-[ -n "$minor" ] || fail "$modules.mod does not say which k8s.io/kubernetes"
+[ -n "$minor" ] || fail "$modules.mod does not pin a version of k8s.io/kubernetes"
 
-cache="${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}/kube"
+cache="${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}/kube$arch_suffix"
 key=$(cat "$modules.mod" "$modules.sum" cmd/hyperkube/main.go build.sh | sha256sum | cut -d ' ' -f 1)
 built="$cache/$key/hyperkube"
 
@@ -48,7 +49,9 @@ deliver() {
 
 if [ -n "$path_only" ] || [ -x "$built" ]; then deliver; fi
 
-command -v go >/dev/null || fail "needs the Go toolchain named in go.mod; install it, or put its bin folder into PATH"
+command -v go >/dev/null || fail "needs the Go toolchain named in go.mod; install it, or put its bin directory into PATH"
+# The result is run once, as a check.
+enable_emulation
 mkdir -p "$cache"
 # One build at a time: two would each need some gigabytes of memory, and the second finds the first one's result.
 exec 9>"$cache/.lock"
@@ -61,7 +64,7 @@ draft=$(mktemp -d "$cache/draft.XXXXXX")
 trap 'rm -rf --one-file-system "$draft"' EXIT
 
 # What kubectl version and the API server's /version report. The commit is zeros and the date fixed, because they would
-# make every build differ and this is upstream's source as the module proxy serves it.
+# otherwise differ between builds, and the source is upstream's, unchanged, from the module proxy.
 flags="-s -w"
 for package in k8s.io/component-base/version k8s.io/client-go/pkg/version; do
   flags+=" -X $package.gitVersion=$version -X $package.gitMajor=$major -X $package.gitMinor=$minor"
@@ -70,8 +73,8 @@ for package in k8s.io/component-base/version k8s.io/client-go/pkg/version; do
 done
 
 echo "building Kubernetes $version (some minutes the first time) ..." >&2
-CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS=-buildvcs=false nice go build -modfile="$modules.mod" -mod=readonly -trimpath -ldflags "$flags" \
-  -o "$draft/hyperkube" ./cmd/hyperkube >&2 ||
+CGO_ENABLED=0 GOARCH=$arch_go GOTOOLCHAIN=local GOFLAGS=-buildvcs=false nice go build -modfile="$modules.mod" -mod=readonly -trimpath \
+  -ldflags "$flags" -o "$draft/hyperkube" ./cmd/hyperkube >&2 ||
   fail "go build failed (see above); if modules could not be fetched, check GOPROXY and the network"
 reported=$("$draft/hyperkube" kubelet --version)
 [ "$reported" = "Kubernetes $version" ] || fail "the result reports '$reported' instead of 'Kubernetes $version'"

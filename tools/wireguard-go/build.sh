@@ -1,10 +1,10 @@
 #!/bin/sh
-# build.sh OUT: builds the wireguard-go pinned in go.mod as one static binary. It prints errors only.
+# build.sh OUT: builds the wireguard-go pinned in go.mod as one static binary, for GOARCH. It prints errors only.
 set -eu
 out=$(realpath -m "${1:?usage: build.sh OUT}")
 cd "$(dirname "$(readlink -f "$0")")"
 command -v go >/dev/null || {
-  echo "tools/wireguard-go/build.sh: needs the Go toolchain named in go.mod; install it, or put its bin folder into PATH" >&2
+  echo "tools/wireguard-go/build.sh: needs the Go toolchain named in go.mod; install it, or put its bin directory into PATH" >&2
   exit 1
 }
 export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS=
@@ -23,7 +23,7 @@ cp -r --no-preserve=mode "$(go list -m -f '{{.Dir}}' "$module")" "$changed/sourc
 cp go.mod go.sum "$changed"
 sed -i 's/^\tua\.Port = .*/&\n\tua.Zone = endpoint.DstIP().Zone()/' "$changed/source/conn/bind_std.go"
 grep -q 'ua\.Zone = ' "$changed/source/conn/bind_std.go" || {
-  echo "tools/wireguard-go/build.sh: this wireguard-go makes addresses to send to in another way; look at conn/bind_std.go" >&2
+  echo "tools/wireguard-go/build.sh: this wireguard-go builds destination addresses differently; update the patch of conn/bind_std.go" >&2
   exit 1
 }
 cd "$changed"

@@ -46,7 +46,8 @@ export async function findDebs(
   kubernetes: keyof typeof PACKAGES = "kubeadm",
 ): Promise<string[]> {
   const names = (await readdir(directory).catch(() => []))
-    .filter((name) => name.endsWith(".deb"))
+    // The lab runs x86-64. A cross build puts its packages into the same directory.
+    .filter((name) => name.endsWith("_amd64.deb"))
     .sort(compareText);
   return Promise.all(
     [
