@@ -21,6 +21,7 @@ export { startDaemon } from "./drivers/daemon.ts";
 export { runTool, toolCommand, type Tools } from "./drivers/tools.ts";
 export { raiseHostSettings, restoreHostSettings } from "./drivers/host-settings.ts";
 export { IsolatedLan, type LanPort } from "./isolated-lan.ts";
+export { LabLan } from "./lab-lan.ts";
 export {
   EMULATED_PROCESSOR,
   EMULATOR,

@@ -1,9 +1,9 @@
-import { join } from "node:path";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { readCgroupInfo } from "./drivers/cgroup-files.ts";
 import { cleanLab } from "./drivers/clean.ts";
 import { isSameFileSystem } from "./drivers/container-images.ts";
 import { probeHost } from "./drivers/host.ts";
+import { attachHostBridge, checkHostBridge } from "./drivers/host-bridge.ts";
 import { raiseHostSettings, restoreHostSettings } from "./drivers/host-settings.ts";
 import { prepareImage } from "./drivers/image.ts";
 import { isNamespaceDirectoryMounted, listNamespaces, unmountNamespaceDirectory } from "./drivers/ip.ts";
@@ -26,7 +26,7 @@ import { findProblems, LAN_PROGRAMS, PROGRAMS } from "./preflight.ts";
 import { ENTER_SCRIPT, LAUNCH_SCRIPT, TOOLS_SCRIPT } from "./scripts.ts";
 import type { CgroupMode, DriverName, LabState, LanSettings } from "./state.ts";
 import { renderStorageSize, STORAGE_SIZE_FILE } from "./storage-sizes.ts";
-import type { LabOptions } from "./options.ts";
+import { labDirectory, type LabOptions } from "./options.ts";
 
 /** The machines to boot, and the {@link Artifacts} to boot them from. */
 export type UpOptions = Artifacts & {
@@ -36,6 +36,8 @@ export type UpOptions = Artifacts & {
   readonly config: string;
   /** Adds a router and a laptop. Without it, machines have only IPv6 link-local addresses. */
   readonly lan?: LanSettings;
+  /** A bridge of the host to connect the machines to. Not with `lan`, whose DHCP server would disturb that network. */
+  readonly bridge?: string;
   /** The features that `debs` include. Some need much more disk space. */
   readonly features?: readonly string[];
   /** The bytes of shared storage on m1, m2 and so on. Other machines have 3 GiB. */
@@ -49,7 +51,7 @@ export type UpOptions = Artifacts & {
 /** The options that determine whether the host can run a lab. */
 export type LabRequirements = Pick<
   UpOptions,
-  "nodes" | "cgroupMode" | "lan" | "features" | "storageSizes"
+  "nodes" | "cgroupMode" | "lan" | "bridge" | "features" | "storageSizes"
 > & {
   readonly driver: DriverName;
   readonly memoryMib?: number;
@@ -66,8 +68,8 @@ const MAX_NODES = 50;
 const CONFIG_FILE = "/etc/cluster-os/cluster-os.yaml";
 
 /**
- * A set of machines on this host, each a systemd with its own processes, disk and network stack, on a shared network without an
- * uplink. A lab outlives the process that started it. Any process can attach to it by constructing a Lab with the same name.
+ * A set of machines on this host, each a systemd with its own processes, disk and network stack, on a shared network that has no
+ * uplink by default. A lab outlives the process that started it. Any process can attach to it by constructing a Lab with the same name.
  */
 export class Lab {
   readonly name: string;
@@ -77,7 +79,7 @@ export class Lab {
   constructor(options: LabOptions = {}) {
     this.name = options.name ?? "lab";
     this.#names = labNames(this.name);
-    this.#store = new LabStore(join(options.stateFolder ?? "/var/lib/cluster-os-lab", this.name));
+    this.#store = new LabStore(labDirectory({ ...options, name: this.name }));
   }
 
   /**
@@ -225,10 +227,11 @@ export class Lab {
 
   /** Until the images are imported, the check assumes that the nodes can share them. */
   async #checkHost(
-    { nodes, driver, memoryMib, cgroupMode, lan, features = [], storageSizes = [] }: LabRequirements,
+    { nodes, driver, memoryMib, cgroupMode, lan, bridge, features = [], storageSizes = [] }: LabRequirements,
     copiesImages = false,
   ): Promise<CgroupMode> {
     if (lan) lanOf(lan.subnet);
+    if (lan && bridge !== undefined) throw new LabError("a lab on a bridge of the host cannot have its own router");
     const programs = [...PROGRAMS[driver], ...(lan ? LAN_PROGRAMS : [])];
     const host = await probeHost(this.#store.directory, await readCgroupInfo(), programs);
     const memory = memoryMib === undefined ? {} : { memoryBytes: memoryMib * 2 ** 20 };
@@ -242,6 +245,7 @@ export class Lab {
         `this host cannot run a lab: ${problems.map(({ what, hint }) => `${what} (${hint})`).join("; ")}`,
       );
     }
+    if (bridge !== undefined) await checkHostBridge({ name: bridge });
     return cgroupMode ?? host.cgroupMode ?? "v2";
   }
 
@@ -302,7 +306,7 @@ export class Lab {
   async #boot(
     lab: LabState,
     numbers: readonly number[],
-    { config, storageSizes = [] }: Pick<UpOptions, "config" | "storageSizes">,
+    { config, bridge, storageSizes = [] }: Pick<UpOptions, "config" | "bridge" | "storageSizes">,
     step: (what: string) => void,
   ): Promise<void> {
     const driver = this.#driver(lab);
@@ -315,6 +319,7 @@ export class Lab {
       }
       await connect(this.#names, lab, ...numbers);
       if (lab.phase === "starting" && lab.lan) await createLan(await this.#lanSite());
+      if (bridge !== undefined) await attachHostBridge(this.#names, { name: bridge });
       step("created the network");
       // This must follow the network setup: another lab's `down` restores the settings unless it finds a fabric.
       await raiseHostSettings();
