@@ -5,7 +5,7 @@ import { join } from "node:path";
 const SUFFIX = ".test.ts";
 
 /** Subjects that `all` leaves out: `compat` needs the packages of the releases, and the others need QEMU. */
-const NOT_IN_ALL = ["compat", "image", "usb", "vm"];
+const NOT_IN_ALL = ["arm64", "compat", "image", "netboot", "usb", "vm"];
 
 const LAB = [
   "control-plane/autopilot",

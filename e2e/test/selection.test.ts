@@ -6,15 +6,19 @@ import { fileOf, findScenarios, GROUPS, select, SelectionError, splitArguments }
 describe("scenario selection", () => {
   const scenarios = findScenarios();
 
-  it("reaches every scenario file through all, compat, image, usb or vm", () => {
+  it("reaches every scenario file through all, compat or a subject that needs QEMU", () => {
     const files = globSync("scenarios/**/*.test.ts", { cwd: join(import.meta.dirname, "..") });
     expect(files).to.include("scenarios/smoke/smoke.test.ts");
-    expect(select(["all", "compat", "image", "usb", "vm"], scenarios).map(fileOf)).to.have.members(files);
+    const selectors = ["all", "arm64", "compat", "image", "netboot", "usb", "vm"];
+    expect(select(selectors, scenarios).map(fileOf)).to.have.members(files);
   });
 
   it("leaves only compat and the subjects that need QEMU out of all", () => {
     const some = ["compat/release", "image/node", "slurm/auth", "smoke/smoke", "usb/notebook", "vm/machines"];
-    expect(select(["all"], some)).to.deep.equal(["slurm/auth", "smoke/smoke"]);
+    expect(select(["all"], [...some, "arm64/worker", "netboot/install"])).to.deep.equal([
+      "slurm/auth",
+      "smoke/smoke",
+    ]);
   });
 
   for (const group of GROUPS.keys()) {

@@ -21,7 +21,15 @@ describe("the plan of a test run", () => {
   });
 
   it("full builds the images, then a release, and then runs the scenarios that need them", () => {
-    const order = ["images", "release", "scenarios:image", "scenarios:usb"];
+    const order = [
+      "images",
+      "release",
+      "arm64-image",
+      "scenarios:image",
+      "scenarios:usb",
+      "scenarios:netboot",
+      "scenarios:arm64",
+    ];
     expect(plan(["full"]).exclusive.filter((name) => order.includes(name))).to.deep.equal(order);
   });
 

@@ -15,6 +15,7 @@ const EXCLUSIVE = [
   "resilience",
   "images",
   "release",
+  "arm64-image",
 ] as const;
 
 export const STAGE_NAMES = [...BACKGROUND, ...FOREGROUND, ...EXCLUSIVE] as const;
@@ -36,11 +37,14 @@ const FULL_STAGES: readonly StageName[] = [
   "vm",
   "images",
   "release",
+  "arm64-image",
   "scenarios:all",
   "scenarios:compat",
   "scenarios:vm",
   "scenarios:image",
   "scenarios:usb",
+  "scenarios:netboot",
+  "scenarios:arm64",
 ];
 
 export interface Plan {

@@ -44,10 +44,12 @@ const STAGES: Readonly<Record<NamedStage, (context: StageContext) => Promise<Cou
     scenarios(run, "vm/machines", { CLUSTER_OS_VM_NODES: "2", CLUSTER_OS_VM_PART: "machines" }),
   lab: ({ run }) => scenarios(run, "lab"),
   resilience: ({ run }) => scenarios(run, "resilience"),
-  // The inputs of the subjects image and usb.
+  // The inputs of the subjects image, usb and netboot.
   images: ({ run }) => check(run, "make", ["image", "usb"]),
   // The input of usb/disks.
   release: ({ run }) => buildTestRelease(run),
+  // The input of the subject arm64.
+  "arm64-image": ({ run }) => check(run, "make", ["image", "ARCH=arm64"]),
 };
 
 export function runStage(name: StageName, context: StageContext): Promise<Counts> {

@@ -1,8 +1,7 @@
-import { mkdir, rm, truncate, writeFile } from "node:fs/promises";
-import { join } from "node:path";
 import { Pc, Site, Stick } from "@cluster-os/lab-pc";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
+import { makeDiskWithData } from "../../support/pc/disk-images.ts";
 import { usePcs } from "../../support/pc/suite.ts";
 
 const site = new Site("data");
@@ -13,7 +12,7 @@ describe("a PC with data that boots from the stick", function () {
   usePcs(this, site, [pc]);
 
   it("leaves its disk unchanged", async () => {
-    const original = await makeDiskWithData();
+    const original = await makeDiskWithData(site);
     await pc.reset({ file: original, format: "raw" });
     await stick.prepare();
     await pc.powerOn({ stick: stick.image, first: "stick" });
@@ -28,18 +27,3 @@ describe("a PC with data that boots from the stick", function () {
     ).to.include("identical");
   });
 });
-
-/** A disk of another Linux system that was not shut down cleanly. Even a read-only mount would write to it. */
-async function makeDiskWithData(): Promise<string> {
-  const disk = join(site.folder, "data.raw");
-  const files = join(site.folder, "data");
-  await mkdir(files, { recursive: true });
-  await writeFile(join(files, "thesis.txt"), "The only copy.\n");
-  await rm(disk, { force: true });
-  await writeFile(disk, "");
-  await truncate(disk, 40 * 2 ** 30);
-  await site.tool(["sfdisk", "--no-reread", "--no-tell-kernel", disk], "label: gpt\nstart=1MiB, size=1GiB\n");
-  await site.tool(["mkfs.ext4", "-F", "-L", "research", "-E", `offset=${2 ** 20}`, "-d", files, disk, "1G"]);
-  await site.tool(["debugfs", "-w", "-R", "feature needs_recovery", `${disk}?offset=${2 ** 20}`]);
-  return disk;
-}

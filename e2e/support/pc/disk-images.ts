@@ -1,5 +1,6 @@
 /** Raw disk images that a scenario prepares and reads while their PC is off. */
-import { open, truncate, writeFile } from "node:fs/promises";
+import { mkdir, open, truncate, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import type { Site } from "@cluster-os/lab-pc";
 import { execa } from "execa";
 
@@ -11,6 +12,19 @@ const GRUB_ENVIRONMENT = "/boot/grub/grubenv";
 export async function makeBlankDisk(file: string, gib: number): Promise<void> {
   await writeFile(file, "");
   await truncate(file, gib * 1024 * MIB);
+}
+
+/** A disk of another Linux system that was not shut down cleanly. Even a read-only mount would write to it. */
+export async function makeDiskWithData(site: Site): Promise<string> {
+  const disk = join(site.folder, "data.raw");
+  const files = join(site.folder, "data");
+  await mkdir(files, { recursive: true });
+  await writeFile(join(files, "thesis.txt"), "The only copy.\n");
+  await makeBlankDisk(disk, 40);
+  await site.tool(["sfdisk", "--no-reread", "--no-tell-kernel", disk], "label: gpt\nstart=1MiB, size=1GiB\n");
+  await site.tool(["mkfs.ext4", "-F", "-L", "research", "-E", `offset=${2 ** 20}`, "-d", files, disk, "1G"]);
+  await site.tool(["debugfs", "-w", "-R", "feature needs_recovery", `${disk}?offset=${2 ** 20}`]);
+  return disk;
 }
 
 /** Gives a blank disk of 40 GiB the partitions and file systems that Windows 11 creates. */

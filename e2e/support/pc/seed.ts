@@ -1,14 +1,19 @@
 import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { CONFIG_FILE_PATH } from "@cluster-os/config";
+import { CONFIG_FILE_PATH, type ClusterConfigFile } from "@cluster-os/config";
 import { renderMetaData, renderUserData } from "@cluster-os/lab";
 import type { Site } from "@cluster-os/lab-pc";
 
-/** Creates a NoCloud seed with the site's SSH key and the config file of a one-node cluster. */
-export async function makeSeed(site: Site): Promise<string> {
+/** Creates a NoCloud seed with the site's SSH key and a config file, by default that of a new one-node cluster. */
+export async function makeSeed(
+  site: Site,
+  config: ClusterConfigFile = { joinKey: randomBytes(32).toString("base64"), expect: 1, patience: 10 },
+): Promise<string> {
   const seed = join(site.folder, "seed.img");
-  const content = `joinKey: "${randomBytes(32).toString("base64")}"\nexpect: 1\npatience: 10\n`;
+  const content = Object.entries(config)
+    .map(([name, value]) => `${name}: ${JSON.stringify(value)}\n`)
+    .join("");
   const files = {
     "user-data": renderUserData(await site.publicKey(), [{ path: CONFIG_FILE_PATH, content, mode: 0o600 }]),
     "meta-data": renderMetaData("node"),

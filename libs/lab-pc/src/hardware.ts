@@ -1,17 +1,30 @@
 import { EMULATED_PROCESSOR, EMULATOR, machineSizeFrom, type LanPort } from "@cluster-os/lab";
 import { cdromArguments, diskArguments, type PcDisk } from "./disks.ts";
 
-/** UEFI firmware that enforces Secure Boot, and variables with Microsoft's keys, as in a PC from a shop. */
-export const OVMF = {
-  code: "/usr/share/OVMF/OVMF_CODE_4M.secboot.fd",
-  variables: "/usr/share/OVMF/OVMF_VARS_4M.ms.fd",
+/** Each UEFI firmware and its initial variables. Those of `secure-boot` have Microsoft's keys, as in a PC from a shop. */
+export const UEFI = {
+  uefi: { code: "/usr/share/OVMF/OVMF_CODE_4M.fd", variables: "/usr/share/OVMF/OVMF_VARS_4M.fd" },
+  "secure-boot": {
+    code: "/usr/share/OVMF/OVMF_CODE_4M.secboot.fd",
+    variables: "/usr/share/OVMF/OVMF_VARS_4M.ms.fd",
+  },
+  arm64: { code: "/usr/share/AAVMF/AAVMF_CODE.no-secboot.fd", variables: "/usr/share/AAVMF/AAVMF_VARS.fd" },
 } as const;
+
+/** `arm64` is an ARM64 PC with UEFI. The others are x86 PCs. */
+export type Firmware = "bios" | keyof typeof UEFI;
 
 /**
  * A PC boots with its own kernel arguments, so its CPU must make the kernel skip what only slows an emulator down. Linux knows that
  * Intel's model 54 does not speculate, and applies no mitigations. SMAP and protection keys make QEMU drop cached state.
  */
 const PC_PROCESSOR = `${EMULATED_PROCESSOR},vendor=GenuineIntel,family=6,model=54,monitor=off,smap=off,pku=off,pks=off,mpx=off`;
+
+/**
+ * Without pointer authentication, scalable vectors and 52-bit addresses, which are slow to emulate. Models such as neoverse-n1 lack
+ * E0PD, so Linux would switch page tables at each system call, and QEMU would drop its address translations.
+ */
+const ARM64_PROCESSOR = "max,pauth=off,sve=off,sme=off,lpa2=off";
 
 /** The QEMU device ID of the stick. */
 export const STICK_DEVICE = "stick";
@@ -20,7 +33,7 @@ export interface Media {
   /** A raw image that is plugged in as a USB mass storage device. */
   readonly stick?: string;
   /** Which device the firmware tries first. Default: the disk. */
-  readonly first?: "disk" | "stick";
+  readonly first?: "disk" | "stick" | "network";
   /** Disks that the PC has instead of its own virtio disk. */
   readonly disks?: readonly PcDisk[];
   /** An ISO image in a SATA drive, which the firmware tries before the disks. Do not combine it with `first`. */
@@ -36,26 +49,27 @@ export interface Hardware extends Media {
   readonly port: LanPort;
   /** A qcow2 image. */
   readonly disk: string;
-  /** The file with the UEFI variables. Without it, the PC has a BIOS. */
-  readonly variables: string | undefined;
+  readonly firmware: Firmware;
+  /** The file with the UEFI variables. A BIOS ignores it. */
+  readonly variables: string;
   readonly serialLog: string;
   readonly qmpSocket: string;
 }
 
 /** The QEMU command for a PC that boots from its own firmware. `env` sets its size, as for the lab's virtual machines. */
 export function qemuCommand(hardware: Hardware, env: NodeJS.ProcessEnv): readonly string[] {
-  const { name, port, disk, disks, cdrom, variables, serialLog, qmpSocket, stick, first, seed, clock } =
+  const { name, port, disk, disks, cdrom, firmware, serialLog, qmpSocket, stick, first, seed, clock } =
     hardware;
   return [
-    ...["qemu-system-x86_64", "-name", name, "-nodefaults", "-no-user-config"],
-    ...cpuAndMemory(env),
-    ...(variables === undefined ? ["-machine", "q35"] : secureBoot(variables)),
-    ...["-device", "VGA", "-display", "none", "-qmp", `unix:${qmpSocket},server=on,wait=off`],
+    ...board(hardware),
+    ...["-name", name, "-nodefaults", "-no-user-config"],
+    ...cpuAndMemory(firmware, env),
+    ...["-display", "none", "-qmp", `unix:${qmpSocket},server=on,wait=off`],
     ...["-chardev", `file,id=serial,path=${serialLog},append=on`, "-serial", "chardev:serial"],
     ...(disks === undefined ? virtioDisk(disk, name) : diskArguments(disks)),
     ...(cdrom === undefined ? [] : cdromArguments(cdrom)),
     ...["-netdev", `tap,id=lan,ifname=${port.tap},script=no,downscript=no`],
-    ...["-device", `virtio-net-pci,netdev=lan,mac=${port.mac},romfile=`],
+    ...["-device", networkCard(hardware)],
     ...["-device", "virtio-rng-pci", "-device", "qemu-xhci"],
     ...(stick === undefined ? [] : usbStick(stick, first === "stick" ? 0 : (disks?.length ?? 1) + 1)),
     ...(seed === undefined ? [] : ["-drive", `if=virtio,file=${seed},format=raw,readonly=on`]),
@@ -63,25 +77,41 @@ export function qemuCommand(hardware: Hardware, env: NodeJS.ProcessEnv): readonl
   ];
 }
 
-function cpuAndMemory(env: NodeJS.ProcessEnv): readonly string[] {
+function cpuAndMemory(firmware: Firmware, env: NodeJS.ProcessEnv): readonly string[] {
   const { accelerator, processors, memoryMib } = machineSizeFrom({
     ...env,
     CLUSTER_OS_VM_MEMORY: env["CLUSTER_OS_VM_MEMORY"] || "4096",
   });
   return [
-    ...(accelerator === "kvm"
+    ...(accelerator === "kvm" && firmware !== "arm64"
       ? ["-accel", "kvm", "-cpu", "host"]
-      : ["-accel", EMULATOR, "-cpu", PC_PROCESSOR]),
+      : ["-accel", EMULATOR, "-cpu", firmware === "arm64" ? ARM64_PROCESSOR : PC_PROCESSOR]),
     ...["-smp", String(processors), "-m", String(memoryMib)],
   ];
 }
 
-function secureBoot(variables: string): readonly string[] {
+/** The emulator, its machine type, the display and the firmware. */
+function board({ firmware, variables, first }: Hardware): readonly string[] {
+  const x86 = (machine: string): string[] => ["qemu-system-x86_64", "-machine", machine, "-device", "VGA"];
+  // With graphics=off, the BIOS copies the screen to the serial port, so the log shows why a network boot failed.
+  if (firmware === "bios") return x86(first === "network" ? "q35,graphics=off" : "q35");
+  const machine = {
+    uefi: x86("q35"),
+    "secure-boot": [...x86("q35,smm=on"), "-global", "driver=cfi.pflash01,property=secure,value=on"],
+    arm64: ["qemu-system-aarch64", "-machine", "virt,gic-version=3", "-device", "ramfb"],
+  }[firmware];
   return [
-    ...["-machine", "q35,smm=on", "-global", "driver=cfi.pflash01,property=secure,value=on"],
-    ...["-drive", `if=pflash,unit=0,file=${OVMF.code},format=raw,readonly=on`],
+    ...machine,
+    ...["-drive", `if=pflash,unit=0,file=${UEFI[firmware].code},format=raw,readonly=on`],
     ...["-drive", `if=pflash,unit=1,file=${variables},format=raw`],
   ];
+}
+
+/** A BIOS needs the card's boot ROM. UEFI uses its own PXE client if the card has no ROM. */
+function networkCard({ firmware, first, port }: Hardware): string {
+  const card = `virtio-net-pci,netdev=lan,mac=${port.mac}`;
+  if (first !== "network") return `${card},romfile=`;
+  return `${card},bootindex=0${firmware === "bios" ? "" : ",romfile="}`;
 }
 
 function virtioDisk(image: string, name: string): readonly string[] {

@@ -2,7 +2,8 @@
 export { cpuProfileOf, cpuUseOf, type CpuUse, type ProfileRow } from "./cpu.ts";
 export { SD_SERIAL, type PcDisk } from "./disks.ts";
 export type { Media } from "./hardware.ts";
+export { copyInstaller } from "./netboot.ts";
 export { kubectl, readyCondition, runJob, statusOf, untilReady } from "./node.ts";
 export { Pc } from "./pc.ts";
-export { built, Site } from "./site.ts";
+export { built, isResumed, Site } from "./site.ts";
 export { partitionOf, Stick, TIMEOUT_SCALE } from "./stick.ts";

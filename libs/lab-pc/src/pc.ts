@@ -1,30 +1,30 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import { findPanic, quoteForShell, startDaemon } from "@cluster-os/lab";
+import { findPanic, quoteForShell, runTool, startDaemon, toolCommand } from "@cluster-os/lab";
 import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { OVMF, qemuCommand, STICK_DEVICE, type Media } from "./hardware.ts";
+import { qemuCommand, STICK_DEVICE, UEFI, type Firmware, type Media } from "./hardware.ts";
 import { keysFor } from "./keyboard.ts";
 import { qmp } from "./qmp.ts";
 import type { Site } from "./site.ts";
 
 const MINUTE_MS = 60_000;
 const TAIL_LINES = 25;
-/** The installer, GRUB, the initramfs or systemd cannot continue. */
+/** The firmware, iPXE, the installer, GRUB, the initramfs or systemd cannot continue. */
 const GIVES_UP =
-  /(Installation|Repair) stopped:.*|grub rescue>|Failed to boot both default and fallback entries|Gave up waiting for root|You are in emergency mode/;
+  /(Installation|Repair) stopped:.*|No bootable (device|option)|UEFI Interactive Shell|The installer could not be loaded|grub rescue>|Failed to boot both default and fallback entries|Gave up waiting for root|You are in emergency mode/;
 
 /** An emulated PC on a site's LAN. Its state is in files, so a later test run can continue with it. */
 export class Pc {
   readonly name: string;
   readonly #site: Site;
   readonly #port: number;
-  readonly #firmware: "bios" | "secure-boot";
+  readonly #firmware: Firmware;
   readonly #memoryMib: number | undefined;
 
   /** CLUSTER_OS_VM_MEMORY overrides `memoryMib`. */
-  constructor(site: Site, name: string, port: number, firmware: "bios" | "secure-boot", memoryMib?: number) {
+  constructor(site: Site, name: string, port: number, firmware: Firmware, memoryMib?: number) {
     this.name = name;
     this.#site = site;
     this.#port = port;
@@ -41,7 +41,10 @@ export class Pc {
     await this.powerOff();
     const backing = base === undefined ? [] : ["-b", base.file, "-F", base.format];
     await this.#site.tool(["qemu-img", "create", "-f", "qcow2", ...backing, this.disk, "40G"]);
-    await this.#site.tool(["cp", OVMF.variables, this.#file("variables.fd")]);
+    if (this.#firmware !== "bios") {
+      const emulator = await this.#site.emulatorOf(this.#firmware);
+      await runTool(emulator, ["cp", UEFI[this.#firmware].variables, this.#file("variables.fd")]);
+    }
     await writeFile(this.#log("serial.log"), "");
   }
 
@@ -53,14 +56,16 @@ export class Pc {
         name: this.name,
         port,
         disk: this.disk,
-        variables: this.#firmware === "bios" ? undefined : this.#file("variables.fd"),
+        firmware: this.#firmware,
+        variables: this.#file("variables.fd"),
         serialLog: this.#log("serial.log"),
         qmpSocket: this.#file("qmp.sock"),
       },
       { CLUSTER_OS_VM_MEMORY: this.#memoryMib?.toString(), ...process.env },
     );
     const log = this.#log("qemu.log");
-    const qemu = await startDaemon([...port.enter, ...this.#site.toolCommand(command)], { log });
+    const emulator = await this.#site.emulatorOf(this.#firmware);
+    const qemu = await startDaemon([...port.enter, ...toolCommand(emulator, command)], { log });
     await waitFor(async () => qemu.exitCode !== null || (await this.isOn()), {
       what: `QEMU of ${this.name}`,
       timeoutMs: 2 * MINUTE_MS,

@@ -1,8 +1,17 @@
 import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { IsolatedLan, runTool, toolCommand, TOOLS_SCRIPT, type Tools } from "@cluster-os/lab";
+import {
+  IsolatedLan,
+  LabLan,
+  labOptionsFrom,
+  runTool,
+  toolCommand,
+  TOOLS_SCRIPT,
+  type Tools,
+} from "@cluster-os/lab";
 import { execa } from "execa";
+import type { Firmware } from "./hardware.ts";
 
 const REPOSITORY = join(import.meta.dirname, "../../..");
 
@@ -13,7 +22,7 @@ export function built(name: string, makeTarget: string): string {
   return path;
 }
 
-/** Resources that a scenario's emulated PCs share: an isolated LAN, the tools tree, an SSH key, and disk and log directories. */
+/** Resources that a scenario's emulated PCs share: a LAN, the tools tree, an SSH key, and disk and log directories. */
 export class Site {
   readonly folder: string;
   readonly logs: string;
@@ -21,18 +30,19 @@ export class Site {
   readonly sshKey: string;
   #tools: Tools;
 
-  constructor(name: string) {
-    this.folder = `/var/tmp/cluster-os-test-${name}`;
+  /** With `lab`, the PCs are on the LAN of the running lab of that name, and `cluster-os down` removes them too. */
+  constructor(name: string, { lab }: { readonly lab?: string } = {}) {
+    const labLan = lab === undefined ? undefined : new LabLan({ ...labOptionsFrom(process.env), name: lab });
+    this.folder = labLan?.directory ?? `/var/tmp/cluster-os-test-${name}`;
     this.logs = join(REPOSITORY, "dist/logs", name);
-    this.lan = new IsolatedLan(name, this.folder);
+    this.lan = labLan ?? new IsolatedLan(name, this.folder);
     this.sshKey = join(this.folder, "ssh-key");
     this.#tools = { tree: "", script: join(this.folder, "tools") };
   }
 
-  /** Creates a new site, or reuses the PCs of an earlier run if both CLUSTER_OS_KEEP_LAB and --grep are set. */
+  /** Creates a new site, or reuses the PCs of an earlier run if this one {@link isResumed}. */
   async open(ports: number): Promise<void> {
-    const isFiltered = process.argv.some((arg) => /^(--f?grep|-[gf]$)/.test(arg));
-    if (isKept() && isFiltered && existsSync(this.sshKey) && (await this.lan.isUp())) return this.openTools();
+    if (isResumed() && existsSync(this.sshKey) && (await this.lan.isUp())) return this.openTools();
     await this.lan.down();
     await rm(this.logs, { recursive: true, force: true });
     await mkdir(this.logs, { recursive: true });
@@ -49,8 +59,7 @@ export class Site {
 
   /** Creates only the directory and the tools, which is enough to read images. */
   async openTools(): Promise<void> {
-    const { stdout } = await execa(join(REPOSITORY, "tools/vm-image/build.sh"), ["tools"]);
-    this.#tools = { ...this.#tools, tree: stdout };
+    this.#tools = await this.#build("tools");
     await mkdir(this.folder, { recursive: true, mode: 0o700 });
     await writeFile(this.#tools.script, TOOLS_SCRIPT);
   }
@@ -73,6 +82,21 @@ export class Site {
   toolCommand(argv: readonly string[]): readonly string[] {
     return toolCommand(this.#tools, argv);
   }
+
+  /** The tree with QEMU and the firmware of a PC. The one for ARM64 is built at its first use. */
+  async emulatorOf(firmware: Firmware): Promise<Tools> {
+    return firmware === "arm64" ? this.#build("arm64-pc") : this.#tools;
+  }
+
+  async #build(tree: string): Promise<Tools> {
+    const { stdout } = await execa(join(REPOSITORY, "tools/vm-image/build.sh"), [tree]);
+    return { ...this.#tools, tree: stdout };
+  }
+}
+
+/** Whether this run continues with what an earlier one kept: both CLUSTER_OS_KEEP_LAB and --grep are set. */
+export function isResumed(): boolean {
+  return isKept() && process.argv.some((arg) => /^(--f?grep|-[gf]$)/.test(arg));
 }
 
 function isKept(): boolean {

@@ -6,7 +6,8 @@ const PC: Hardware = {
   name: "a",
   port: { tap: "tap0", mac: "52:54:00:00:00:01" } as Hardware["port"],
   disk: "a.qcow2",
-  variables: undefined,
+  firmware: "bios",
+  variables: "a.fd",
   serialLog: "a.log",
   qmpSocket: "a.sock",
 };
@@ -33,6 +34,19 @@ describe("a PC's hardware", () => {
     expect(
       command.flatMap((argument) => /^([\w-]+),.*bootindex=(\d)/.exec(argument)?.slice(1).join(" ") ?? []),
     ).to.have.members(["ide-cd 0", "ide-hd 1", "nvme 2", "usb-storage 3"]);
+  });
+
+  it("boots from the network before its disk, with a boot ROM only under a BIOS", () => {
+    const cardOf = (hardware: Partial<Hardware>) =>
+      qemuCommand({ ...PC, ...hardware }, {}).find((argument) => argument.startsWith("virtio-net"));
+    expect(cardOf({ first: "network" })).to.match(/,bootindex=0$/);
+    expect(cardOf({ first: "network", firmware: "uefi" })).to.match(/,bootindex=0,romfile=$/);
+    expect(cardOf({})).not.to.include("bootindex");
+  });
+
+  it("is emulated as an ARM64 PC, even if x86 PCs use KVM", () => {
+    const command = qemuCommand({ ...PC, firmware: "arm64" }, { CLUSTER_OS_VM_ACCEL: "kvm" }).join(" ");
+    expect(command).to.match(/^qemu-system-aarch64 .*AAVMF_CODE.* -accel tcg\S* -cpu max,pauth=off/);
   });
 
   it("has a keyboard for letters, digits and spaces", () => {
