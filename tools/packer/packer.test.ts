@@ -36,6 +36,7 @@ describe("Packer", function () {
     checkout = mkdtempSync(join(tmpdir(), "cluster-os-packer-"));
     for (const path of [
       "tools/packer",
+      "tools/architecture",
       "tools/deps",
       "infra/packer",
       "infra/image",

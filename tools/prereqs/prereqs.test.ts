@@ -39,7 +39,7 @@ describe("prerequisites", () => {
   beforeEach(async () => {
     checkout = mkdtempSync(join(tmpdir(), "cluster-os-prereqs-"));
     chmodSync(checkout, 0o755);
-    for (const path of ["tools/prereqs", "tools/deps"]) {
+    for (const path of ["tools/prereqs", "tools/deps", "tools/architecture"]) {
       cpSync(join(REPOSITORY, path), join(checkout, path), { recursive: true });
     }
     write("tools/kube/go.mod", "module kube\n\ngo 1.25.0\n");

@@ -86,12 +86,13 @@ describe("k3s: the download", () => {
     files.set(CHECKSUMS, `${"0".repeat(64)}  k3s-airgap-images-amd64.tar\n${sha256Of(PROGRAM)}  k3s\n`);
   });
 
-  const download = () =>
+  const download = (CLUSTER_OS_ARCH = "") =>
     execa(process.execPath, [join(REPOSITORY, "tools/k3s/program.ts")], {
       reject: false,
       extendEnv: false,
       env: {
         PATH: "/usr/bin:/bin",
+        CLUSTER_OS_ARCH,
         CLUSTER_OS_CACHE: workDirectory,
         K3S_MIRROR: `http://user:hunter2@127.0.0.1:${(server.address() as AddressInfo).port}`,
       },
@@ -104,6 +105,14 @@ describe("k3s: the download", () => {
     expect((await download()).stdout).to.equal(path);
     await writeFile(path, "damaged");
     expect((await download()).stderr).to.include(`${path} has the SHA-256`);
+  });
+
+  it("takes the release's files for ARM64 in a cross build", async () => {
+    const program = `${PROGRAM}# ARM64\n`;
+    files.set("k3s-arm64", program);
+    files.set("sha256sum-arm64.txt", `${sha256Of(program)}  k3s-arm64\n`);
+    await download();
+    expect(await readFile((await download("arm64")).stdout, "utf8")).to.equal(program);
   });
 
   for (const [what, corrupt, message, kept] of [
