@@ -76,6 +76,8 @@ export interface Packages {
   stamp(): Promise<string>;
   /** Whether `cluster-os upgrade` is at work on this node, and may still reboot it. */
   isUpgrading(): Promise<boolean>;
+  /** Whether ceph-fuse is installed. Debian does not build it for ARM64. */
+  hasFuseClient(): boolean;
   /** Whether the process runs a file that was at the path `program`, and no longer is. */
   isReplaced(pid: number, program: string): Promise<boolean>;
 }

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { readlink, stat } from "node:fs/promises";
 import { directoryChanged } from "@cluster-os/host";
 import type { Packages } from "../host.ts";
@@ -15,6 +16,7 @@ export const systemPackages: Packages = {
     return `${ino} ${mtimeMs}`;
   },
   isUpgrading: async () => BUSY_PHASES.includes((await readText(PHASE_FILE))?.trim() ?? ""),
+  hasFuseClient: () => existsSync("/usr/bin/ceph-fuse"),
   isReplaced: async (pid, program) => {
     try {
       return (await readlink(`/proc/${pid}/exe`)) === `${program} (deleted)`;

@@ -151,9 +151,10 @@ export class MountReconciler {
     return 0;
   }
 
-  /** The kernel's client, unless it keeps failing: then the two alternate. */
+  /** The kernel's client, unless it keeps failing: then the two alternate, if the node has both. */
   async #chooseClient(): Promise<ClientKind> {
-    const triesFuse = this.#failures >= 2 && this.#failures % 2 === 0;
+    const triesFuse =
+      this.#failures >= 2 && this.#failures % 2 === 0 && this.#node.host.packages.hasFuseClient();
     return !triesFuse && (await hasKernelClient(this.#node)) ? "kernel" : "fuse";
   }
 

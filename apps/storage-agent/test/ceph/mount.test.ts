@@ -129,6 +129,16 @@ describe("the mount", () => {
     expect(await stateInOutage()).to.equal("Unavailable");
   });
 
+  it("keeps trying the kernel's client on a node without ceph-fuse", async () => {
+    using test = new TestNode();
+    test.hasFuseClient = false;
+    const { open, broken } = await setUp(test);
+    broken.pattern = /^mount/;
+    await test.rounds(open(), 6);
+    expect(test.count(/^mount/)).to.be.at.least(3);
+    expect(test.count(/start cluster-os-ceph-fuse@shared/)).to.equal(0);
+  });
+
   it("has failed when neither client can mount a healthy file system", async () => {
     using test = new TestNode();
     const { open, broken } = await setUp(test);

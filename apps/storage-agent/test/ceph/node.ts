@@ -34,6 +34,7 @@ export class TestNode implements Disposable {
   isUpgrading = false;
   /** The processes whose program has been replaced. */
   readonly replaced = new Set<number>();
+  hasFuseClient = true;
   readonly mounts = new Notifier();
   readonly connections = { opened: 0, closed: 0 };
   readonly #running = new Set<string>();
@@ -67,6 +68,7 @@ export class TestNode implements Disposable {
         changed: new Notifier().trigger,
         stamp: async () => this.dpkgStamp,
         isUpgrading: async () => this.isUpgrading,
+        hasFuseClient: () => this.hasFuseClient,
         isReplaced: async (pid) => this.replaced.has(pid),
       },
       run: async (program, args) => {
