@@ -44,7 +44,9 @@ async function repack(
   const run = execa({ cwd });
   const edit = async (file: string, change: (text: string) => string): Promise<void> =>
     writeFile(join(cwd, name, file), change(await readFile(join(cwd, name, file), "utf8")));
-  const built = (await readdir(dist)).find((file) => file.startsWith(`${name}_`) && file.endsWith(".deb"));
+  const built = (await readdir(dist)).find(
+    (file) => file.startsWith(`${name}_`) && file.endsWith("_amd64.deb"),
+  );
   const deb = join(cwd, `${name}.deb`);
   await copyFile(join(dist, built ?? expect.fail(`dist has no ${name}; run make node`)), deb);
   await run`dpkg-deb --control ${deb} ${name}`;

@@ -96,6 +96,8 @@ export const UpgradeOrder = z.object({
   /** For example "v1.35.4". */
   version: z.string().max(40),
   sha256: PackageDigest,
+  /** In a cluster with several architectures: the packages for those that `sha256` is not for, by Debian's name. */
+  otherPackages: z.record(z.string().max(16), PackageDigest).optional(),
   /** Identifies the upgrade request. A node that has failed retries only for a new one. */
   ask: z.string().max(64),
   /** The names of the nodes that have the package. */

@@ -70,6 +70,18 @@ export class UpgradeCluster {
     }));
   }
 
+  /** The names of the nodes of each architecture, including those that are offline. */
+  async architectures(): Promise<ReadonlyMap<string, readonly string[]>> {
+    const members = new Set(this.members().map(({ name }) => name));
+    const names = new Map<string, string[]>();
+    for (const { metadata, status } of (await this.kube.list(RESOURCES.node)).items) {
+      const architecture = status?.nodeInfo?.architecture;
+      if (architecture && members.has(metadata.name))
+        names.set(architecture, [...(names.get(architecture) ?? []), metadata.name]);
+    }
+    return names;
+  }
+
   async send(to: NodeId, topic: string, message: object, signal?: AbortSignal): Promise<unknown> {
     const { view, peers } = this.context;
     const address = view.find(to)?.meshAddress;

@@ -50,10 +50,15 @@ export interface InstalledPackage {
   readonly kubernetes: string;
 }
 
+/** Debian's name for the system's architecture, such as "amd64". Kubernetes uses the same names for those that nodes can have. */
+export function architectureOf(root: string): Promise<string> {
+  return runIn(root, ["dpkg", "--print-architecture"]);
+}
+
 export async function installedPackages(root: string): Promise<readonly InstalledPackage[]> {
   const format =
     "${db:Status-Status} ${binary:Package} ${source:Package} ${Version} ${Installed-Size} ${Kubernetes-Version}\n";
-  const native = await runIn(root, ["dpkg", "--print-architecture"]);
+  const native = await architectureOf(root);
   const lines = (await runIn(root, ["dpkg-query", "--show", `--showformat=${format}`])).split("\n");
   return lines.flatMap((line) => {
     const [status, id = "", source = "", version = "", kib, kubernetes = ""] = line.split(" ");
@@ -88,7 +93,11 @@ export function queryPackage(root: string, name: string, field: string): Promise
 }
 
 /** Returns the Kubernetes version in a file of the package `wanted`, such as "v1.35.4". Throws if the file is unsuitable. */
-export async function kubernetesVersionIn(file: string, wanted: string): Promise<string> {
+export async function kubernetesVersionIn(
+  file: string,
+  wanted: string,
+  nodeArchitecture: string,
+): Promise<string> {
   const fields = ["Package", "Architecture", VERSION_FIELD];
   const result = await tryProgram("dpkg-deb", ["--field", file, ...fields]);
   if (result.exitCode !== 0) throw new Error(`${file} is not a Debian package: ${lastLine(result.stderr)}`);
@@ -97,9 +106,8 @@ export async function kubernetesVersionIn(file: string, wanted: string): Promise
     throw new Error(
       `${file} is the package ${name ?? "without a name"}, but this node gets Kubernetes from ${wanted}`,
     );
-  const own = await runIn("/", ["dpkg", "--print-architecture"]);
-  if (architecture !== own && architecture !== "all")
-    throw new Error(`${file} is for ${architecture ?? "no"} hosts, and this one is ${own}`);
+  if (architecture !== nodeArchitecture && architecture !== "all")
+    throw new Error(`${file} is for ${architecture ?? "no"} nodes; use the package for ${nodeArchitecture}`);
   if (version === undefined)
     throw new Error(
       `${file} does not state its Kubernetes version (${VERSION_FIELD}); use a newer package that supports upgrades`,

@@ -28,6 +28,11 @@ export function holdersOf(from: string, others: readonly RolloutNode[]): string[
   return [...new Set([from, ...others.map(({ name }) => name)])].slice(0, MAX_HOLDERS);
 }
 
+/** Names a few nodes in a message: "a, b, c and 2 more". */
+export function describeNodes(names: readonly string[]): string {
+  return names.slice(0, 3).join(", ") + (names.length > 3 ? ` and ${names.length - 3} more` : "");
+}
+
 export function describePause(pause: string | undefined): string | undefined {
   return pause === undefined ? undefined : `autopilot is paused: ${pause}`;
 }

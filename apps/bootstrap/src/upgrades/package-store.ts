@@ -85,10 +85,11 @@ export class PackageStore {
   }
 
   /** Deletes all other packages. Call it once no node needs to fetch them. */
-  async keepOnly(sha256: string): Promise<void> {
+  async keepOnly(...digests: readonly string[]): Promise<void> {
     const { directory } = this.#options;
-    for (const name of await readdir(directory))
-      if (name !== `${sha256}.${this.#kind.extension}`) await rm(join(directory, name), { force: true });
+    const kept = digests.map((sha256) => this.path(sha256));
+    for (const path of (await readdir(directory)).map((name) => join(directory, name)))
+      if (!kept.includes(path)) await rm(path, { force: true });
   }
 }
 

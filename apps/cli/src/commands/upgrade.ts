@@ -32,6 +32,7 @@ export const upgrade: Command = {
     "--debian without a bundle does the same with the updates in each node's apt sources, and leaves out offline workers.",
     "",
     "kubernetes FILE.deb   upgrade by one minor version to the cluster-os-kubernetes package FILE.deb, servers first",
+    "                      in a mixed cluster, the package for the other architecture must be beside it",
     "status                show the progress",
     "cancel                end the upgrade to a bundle or the Debian update; upgraded nodes stay upgraded",
     "--dry-run             show the plan",

@@ -6,11 +6,12 @@ import { ownSlot } from "../../kubernetes/own-slot.ts";
 import { PeerApiError, type PeerHandler } from "../../peer-api/protocol.ts";
 import { GatedTask, RARE_RESYNC_MS } from "../../server/gated-task.ts";
 import type { UpgradeCluster } from "../cluster.ts";
-import { installFile, kubernetesVersionIn, queryPackage } from "../dpkg.ts";
+import { architectureOf, installFile, kubernetesVersionIn, queryPackage } from "../dpkg.ts";
 import { RolloutDriver } from "../driver.ts";
 import { PackageStore } from "../package-store.ts";
 import { StoredState } from "../stored-state.ts";
 import { KubernetesNodeUpgrade, UPGRADE_TOPIC } from "./node-upgrade.ts";
+import { findPackageFiles } from "./package-files.ts";
 import { upgradeVersionProblem } from "./plan.ts";
 import { describeUpgrade, KUBERNETES, type ClusterNode } from "./strategy.ts";
 import { KUBERNETES_STATE, requested, type StoredUpgrade } from "./upgrade-object.ts";
@@ -36,7 +37,8 @@ export class KubernetesManager {
     this.node = new KubernetesNodeUpgrade({
       ...context,
       manager: {
-        versionIn: (file) => kubernetesVersionIn(file, distribution.package),
+        architecture: () => architectureOf("/"),
+        versionIn: async (file) => kubernetesVersionIn(file, distribution.package, await architectureOf("/")),
         isInstalled: async () =>
           (await queryPackage("/", distribution.package, "db:Status-Status")) === "installed",
         install: (file, signal) => installFile(file, timeouts, signal),
@@ -81,9 +83,12 @@ export class KubernetesManager {
   async request({ package: file, confirmed }: UpgradeRequest): Promise<UpgradeReport> {
     const { self, clock, distribution } = this.#cluster.context;
     const stored = this.#stored();
-    const version = await kubernetesVersionIn(file, distribution.package).catch((cause: unknown) => {
-      throw new PeerApiError(400, cause instanceof Error ? cause.message : String(cause), { cause });
-    });
+    const architectures = await this.#cluster.architectures();
+    const { version, others } = await findPackageFiles(file, distribution.package, architectures).catch(
+      (cause: unknown) => {
+        throw new PeerApiError(400, cause instanceof Error ? cause.message : String(cause), { cause });
+      },
+    );
     const rejection = await this.#reasonToReject(version, await stored.read());
     if (rejection !== undefined) throw new PeerApiError(409, `cannot upgrade: ${rejection}`);
     const ask = new Date(clock.wallTime()).toISOString();
@@ -93,8 +98,10 @@ export class KubernetesManager {
       return { ...report, state: report.state === "done" ? "done" : "planned" };
     }
     const sha256 = await this.#packages.add(file);
-    await stored.change(requested({ ...desired, sha256 }));
-    await this.#packages.keepOnly(sha256);
+    const otherPackages: Record<string, string> = {};
+    for (const [architecture, other] of others) otherPackages[architecture] = await this.#packages.add(other);
+    await stored.change(requested({ ...desired, sha256, ...(others.size > 0 && { otherPackages }) }));
+    await this.#packages.keepOnly(sha256, ...Object.values(otherPackages));
     return this.report();
   }
 

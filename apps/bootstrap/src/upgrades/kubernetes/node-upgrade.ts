@@ -20,6 +20,7 @@ export interface KubernetesNodeUpgradeOptions {
   readonly distribution: Pick<Distribution, "upgrade" | "versions" | "loadImages">;
   readonly packages: Pick<PackageStore, "get">;
   readonly manager: {
+    readonly architecture: () => Promise<string>;
     readonly versionIn: (file: string) => Promise<string>;
     /** False after an interrupted installation. */
     readonly isInstalled: () => Promise<boolean>;
@@ -164,12 +165,15 @@ export class KubernetesNodeUpgrade {
   /**
    * Installs the package and loads its images. An interrupted installation is repeated: its files already show the new version.
    */
-  async #install({ version, sha256, holders: names }: UpgradeOrder): Promise<void> {
+  async #install({ version, sha256, otherPackages, holders: names }: UpgradeOrder): Promise<void> {
     const { distribution, packages, manager, holders, logger } = this.#options;
     const { signal } = new AbortController();
     const { installed } = await distribution.versions();
     if (installed !== version || !(await manager.isInstalled())) {
-      const file = await packages.get(sha256, holders(names));
+      const file = await packages.get(
+        otherPackages?.[await manager.architecture()] ?? sha256,
+        holders(names),
+      );
       const packaged = await manager.versionIn(file);
       if (packaged !== version) throw new Error(`the package contains ${packaged}, not ${version}`);
       logger.info("installing the Kubernetes package", { version });

@@ -19,7 +19,7 @@ type Seen = Omit<KubernetesPass, "rollout" | "hasLasted">;
 export const KUBERNETES: Strategy<StoredUpgrade, ClusterNode, UpgradeOrder, UpgradeProgress> = {
   identify: ({ sha256, version }) => ({ id: sha256, title: "Kubernetes upgrade", version }),
   async plan(pass) {
-    const { version, sha256, ask, from } = pass.rollout;
+    const { version, sha256, otherPackages, ask, from } = pass.rollout;
     const { status, work, nodes } = await decide(pass.rollout, pass);
     // In every pass, because an earlier append may have failed and the rollout does not wait for it.
     for (const node of nodes.filter((one) => compareVersions(one.version, version) >= 0))
@@ -28,9 +28,10 @@ export const KUBERNETES: Strategy<StoredUpgrade, ClusterNode, UpgradeOrder, Upgr
     const { part } = work;
     // Upgraded nodes are not queried again, so a later leader infers from their version that they have the package.
     const sources = nodes.filter((one) => one.isAlive && (one.hasPackage || one.version === version));
+    const order = { version, sha256, ask, part, holders: holdersOf(from, sources) };
     return {
       change: { ...status, ...(part !== "package" && { machine: work.nodes[0]?.name, part }) },
-      ask: { ...work, order: { version, sha256, ask, part, holders: holdersOf(from, sources) } },
+      ask: { ...work, order: { ...order, ...(otherPackages && { otherPackages }) } },
       next: () => stopOnFailure(pass, work.nodes, part),
     };
   },

@@ -1,4 +1,4 @@
-import { PackageDigest, UPGRADE_OBJECT, UpgradeReport } from "@cluster-os/api";
+import { PackageDigest, UPGRADE_OBJECT, UpgradeOrder, UpgradeReport } from "@cluster-os/api";
 import { z } from "zod";
 import type { StateFormat } from "../stored-state.ts";
 
@@ -7,6 +7,8 @@ const StoredUpgrade = z.object({
   version: z.string(),
   /** The digest of the package that contains the version. */
   sha256: PackageDigest,
+  /** The digests of the packages for the cluster's other architectures. Stored as JSON. */
+  otherPackages: UpgradeOrder.shape.otherPackages,
   /** The name of the server on which the administrator supplied the package. */
   from: z.string(),
   /** The request's time in RFC 3339, which serves as its ID. Nodes that gave up try again when it changes. */
@@ -23,11 +25,19 @@ export type StoredUpgrade = z.infer<typeof StoredUpgrade>;
 
 export const KUBERNETES_STATE: StateFormat<StoredUpgrade> = {
   name: UPGRADE_OBJECT,
-  parse: (data) => data && StoredUpgrade.parse(data),
-  print: (upgrade) =>
-    Object.fromEntries(
-      Object.entries(upgrade).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
+  parse: (data) => {
+    const others = data?.["otherPackages"];
+    return (
+      data &&
+      StoredUpgrade.parse({ ...data, ...(others && { otherPackages: JSON.parse(others) as unknown }) })
+    );
+  },
+  print: ({ otherPackages, ...texts }) => ({
+    ...Object.fromEntries(
+      Object.entries(texts).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
     ),
+    ...(otherPackages && { otherPackages: JSON.stringify(otherPackages) }),
+  }),
 };
 
 /**

@@ -12,8 +12,8 @@ export interface ReleaseInstaller {
   /** Finds the updates in apt sources, and downloads them unless it is a dry run. Throws unless every index could be read. */
   download(apt: Update["apt"]): Promise<Download>;
   /**
-   * Changes nothing. Throws for a damaged bundle, a bad signature, a downgrade, the other Kubernetes distribution, too little disk
-   * space, or missing packages to roll back to.
+   * Changes nothing. Throws for a damaged bundle, a bad signature, a downgrade, another architecture or Kubernetes distribution,
+   * too little disk space, or missing packages to roll back to.
    */
   check(source: PackageSource, options: { readonly debian: boolean }): Promise<BundleCheck>;
   /**
@@ -33,6 +33,8 @@ export interface ReleaseInstaller {
 export interface BundleCheck {
   /** The bundle's version of Cluster-OS, or the installed one. */
   readonly version: string;
+  /** The architectures for which the bundle has packages. Absent for a download. */
+  readonly architectures?: readonly string[];
   /** Whether the bundle has nothing to install on this node. */
   readonly isCurrent: boolean;
   readonly needsReboot: boolean;

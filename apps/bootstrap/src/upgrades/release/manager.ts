@@ -17,11 +17,13 @@ import { CONTROL_LEASE } from "../../server/watches.ts";
 import { orderHandlers, type UpgradeCluster } from "../cluster.ts";
 import { requireRoom } from "../dpkg.ts";
 import { RolloutDriver } from "../driver.ts";
+import { describeNodes } from "../nodes.ts";
 import { BUNDLES, PackageStore } from "../package-store.ts";
 import { StoredState } from "../stored-state.ts";
 import { orderPeer, readNodes } from "./cluster.ts";
 import type { BundleCheck, ReleaseInstaller } from "./installer.ts";
 import { NodeUpgrade } from "./node-upgrade.ts";
+import { lacksArchitecture } from "./packages/bundle.ts";
 import {
   cancelled,
   inUpgradeOrder,
@@ -201,6 +203,9 @@ export class ReleaseManager {
     await this.#requireSpace(file.size);
     const check = await this.#installer.check(bundle, { debian });
     requireNextRelease(await this.#installer.version(), check.version);
+    for (const [architecture, names] of await this.#cluster.architectures())
+      if (!check.architectures?.includes(architecture))
+        throw lacksArchitecture(architecture, describeNodes(names));
     return check;
   }
 

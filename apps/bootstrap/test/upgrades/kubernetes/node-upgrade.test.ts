@@ -29,6 +29,7 @@ describe("a Kubernetes upgrade of this node", () => {
   let isFullyInstalled: boolean;
   let canRelease: boolean;
   let calls: string[];
+  let fetched: string;
   let upgrade: KubernetesNodeUpgrade;
 
   function start(): void {
@@ -44,12 +45,14 @@ describe("a Kubernetes upgrade of this node", () => {
         },
       },
       packages: {
-        get: async (_sha256, holders) => {
+        get: async (sha256, holders) => {
+          fetched = sha256;
           calls.push(`fetched from ${holders.map(({ name }) => name).join(" ")}`);
           return "/package.deb";
         },
       },
       manager: {
+        architecture: async () => "arm64",
         versionIn: () => Promise.resolve(packageVersion),
         isInstalled: () => Promise.resolve(isFullyInstalled),
         install: async () => {
@@ -94,6 +97,12 @@ describe("a Kubernetes upgrade of this node", () => {
   };
   const prepared = (): Promise<void> => until("working: waiting for other nodes");
   const count = (what: string): number => calls.filter((one) => one === what).length;
+
+  it("fetches the package for its own architecture", async () => {
+    const otherPackages = { arm64: "1".repeat(64) };
+    await until("done", { part: "package", otherPackages });
+    expect(fetched).to.equal(otherPackages.arm64);
+  });
 
   it("fetches, installs, waits for the slot, upgrades, and releases the slot", async () => {
     expect(await progress()).to.equal("working: fetching and installing the package");

@@ -36,6 +36,13 @@ describe("the stored request for a Kubernetes upgrade", () => {
     expect(await read()).to.deep.equal(DESIRED);
   });
 
+  it("keeps the packages of other architectures, as text", async () => {
+    const desired = { ...DESIRED, otherPackages: { arm64: "2".repeat(64) } };
+    await open().change(requested(desired));
+    expect(await read()).to.deep.equal(desired);
+    expect(stored?.data?.["otherPackages"]).to.be.a("string");
+  });
+
   it("clears the problem when it is repeated, but keeps the node in mid-upgrade", async () => {
     const object = open();
     await object.change(requested(DESIRED));

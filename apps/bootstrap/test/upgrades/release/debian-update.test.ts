@@ -5,7 +5,7 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { releaseInstaller } from "../../../src/upgrades/release/dpkg-installer.ts";
 import type { ReleaseInstaller } from "../../../src/upgrades/release/installer.ts";
-import { DRIVERS } from "../../../src/upgrades/release/packages/drivers.ts";
+import { driverPackages } from "../../../src/upgrades/release/packages/drivers.ts";
 import { SUPPORTED_SERIES_PINS } from "../../../src/upgrades/release/packages/series.ts";
 import type { Update } from "../../../src/upgrades/release/protocol.ts";
 import { startMirror } from "./mirror.ts";
@@ -225,11 +225,11 @@ describe("Debian updates, with real apt and dpkg and a signed mirror", function 
 
   it("installs a driver from its component, and reports a card that does not work in the trial", async () => {
     const apt = { mirror: mirror.url, driver: "nvidia" } as const;
-    const packages = DRIVERS.nvidia.packages.map((name) => deb(name, "1"));
+    const packages = driverPackages("nvidia", "amd64").map((name) => deb(name, "1"));
     const script = await readFile(join(DEB, "../systemd/libexec/nvidia-driver"), "utf8");
     await system.write({ [NVIDIA_DRIVER]: script });
     const ofImage = (await system.run(`/${NVIDIA_DRIVER}`, "packages")).stdout.split("\n");
-    expect(ofImage).to.have.members(["linux-image-amd64", ...DRIVERS.nvidia.packages]);
+    expect(ofImage).to.have.members(["linux-image-amd64", ...driverPackages("nvidia", "amd64")]);
     await offer(deb("tool", "1"));
     expect(await refusal(apt)).to.contain("no NVIDIA card");
     await system.write(card("0000:02:00.0", "0x2b85"));

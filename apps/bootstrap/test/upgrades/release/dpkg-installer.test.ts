@@ -218,6 +218,26 @@ describe("the release installer, with real apt and dpkg", function () {
     expect(await installer.attempt()).to.equal(undefined);
   });
 
+  it("takes the packages of its own architecture from a bundle", async () => {
+    const build = (architecture: string, version = "2"): TestPackage[] =>
+      [core(version, { "usr/share/architecture": architecture }), feature(version)].map((one) => ({
+        ...one,
+        architecture,
+      }));
+    expect(await checkResult(await system.bundle(build("arm64")))).to.contain("no packages for amd64");
+    expect(await installer.check(await system.bundle(build("arm64", "1")), { debian: false })).to.include({
+      isCurrent: true,
+    });
+    const bundle = await system.bundle([...build("arm64"), ...build("amd64")]);
+    expect((await installer.check(bundle, { debian: false })).architectures).to.have.members([
+      "amd64",
+      "arm64",
+    ]);
+    await start(bundle);
+    await succeed();
+    expect(await system.read("usr/share/architecture")).to.equal("amd64");
+  });
+
   it("rejects a damaged bundle, and any other signer after the first signed upgrade", async () => {
     const [key, other] = [join(system.root, "key"), join(system.root, "other")];
     for (const file of [key, other]) await execa("ssh-keygen", ["-t", "ed25519", "-N", "", "-f", file]);
@@ -226,7 +246,7 @@ describe("the release installer, with real apt and dpkg", function () {
     await succeed();
     const bytes = await readFile(bundle, "latin1");
     for (const [from, to, message] of [
-      ['"format": 1', '"format": 2', "newer format"],
+      ['"format": 1', '"format": 3', "newer format"],
       ["trixie", "trixiE", "signature is wrong"],
       ["a file", "b file", "wrong checksum"],
     ] as const) {

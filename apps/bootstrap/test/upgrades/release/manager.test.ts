@@ -1,3 +1,6 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import type { ConfigMap } from "@cluster-os/kube";
@@ -20,6 +23,10 @@ describe("Debian updates between a server and a worker", () => {
   let downloads: unknown[];
   let isWorkerOld: boolean;
   let server: ReleaseManager;
+  let architectures: readonly string[] = [];
+  let directory = "";
+  before(async () => (directory = await mkdtemp(join(tmpdir(), "release-manager-"))));
+  after(() => rm(directory, { recursive: true }));
   const settings = {
     proxy: { url: "http://proxy" },
     debianUpdates: { schedule: "03:00", mirror: "http://m/debian" },
@@ -30,7 +37,12 @@ describe("Debian updates between a server and a worker", () => {
     const write = async (_: unknown, object: ConfigMap) => stored.set(object.metadata.name, object) && object;
     const kube = {
       find: async (_: unknown, { name }: { name: string }) => stored.get(name),
-      list: async () => ({ items: ids.map((id) => ({ metadata: { name: nodeName(id) }, status: {} })) }),
+      list: async () => ({
+        items: ids.map((id) => ({
+          metadata: { name: nodeName(id) },
+          status: { nodeInfo: { architecture: id === WORKER ? "arm64" : "amd64" } },
+        })),
+      }),
       create: write,
       replace: write,
     };
@@ -45,7 +57,7 @@ describe("Debian updates between a server and a worker", () => {
       timeouts: Timeouts.DEFAULT,
       logger: silentLogger,
       clock: { now: () => now, wallTime: () => now },
-      settings: { packagesDirectory: "/nonexistent/packages" },
+      settings: { packagesDirectory: join(directory, "packages") },
       clusterSettings: { current: settings },
       view: {
         roster: () => ids.map((nodeId, index) => ({ nodeId, index })),
@@ -64,7 +76,14 @@ describe("Debian updates between a server and a worker", () => {
       attempt: async () => undefined,
       version: async () => "9.0.0",
       download: async (apt: unknown) => void downloads.push(apt),
-      check: async () => ({ isCurrent: true, needsReboot: false, changes: [], heldBack: [] }),
+      check: async () => ({
+        version: "9.0.0",
+        architectures,
+        isCurrent: true,
+        needsReboot: false,
+        changes: [],
+        heldBack: [],
+      }),
       recordUpdate: async () => undefined,
     };
     const controlPlane = { requireKube: () => kube, watches } as unknown as ControlPlane;
@@ -130,6 +149,17 @@ describe("Debian updates between a server and a worker", () => {
       return (await server.cancel()).state;
     };
     expect([await cancel(SERVER, WORKER), await cancel(SERVER)]).to.deep.equal(["done", "none"]);
+  });
+
+  it("refuses a bundle that lacks a node's architecture, and starts nothing", async () => {
+    const request = (confirmed: boolean) => server.requestBundle({ bundle: import.meta.filename, confirmed });
+    architectures = ["amd64"];
+    expect(await request(true).catch(String))
+      .to.include(`no packages for arm64, the architecture of ${nodeName(WORKER)}`)
+      .and.include("make image ARCH=arm64");
+    expect(stored.size).to.equal(0);
+    architectures = ["amd64", "arm64"];
+    expect(await request(false)).to.include({ state: "planned" });
   });
 
   it("refuses an unknown node and a second request", async () => {

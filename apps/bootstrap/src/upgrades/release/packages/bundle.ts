@@ -5,8 +5,10 @@ import { join } from "node:path";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { z } from "zod";
+import { architectureOf } from "../../dpkg.ts";
 
-const FORMAT = 1;
+/** Format 2 is format 1 without packages for amd64. Release 0.1.0 would take such a bundle for one that it has installed. */
+const FORMAT = 2;
 const MAX_TEXT_BYTES = 4 << 20;
 const TRUSTED_SIGNERS = "/etc/cluster-os/allowed_signers";
 const COPY_AGAIN = "download or copy it again";
@@ -18,17 +20,41 @@ const Package = z.object({
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
   control: z.string(),
 });
-const Manifest = z.object({
-  format: z.literal(FORMAT),
+const StoredManifest = z.object({
+  format: z.int().min(1).max(FORMAT),
   version: Version,
   /** The oldest release that can run beside this one. */
   upgradesFrom: Version,
   /** The VERSION_CODENAME of the system that its Debian packages are for. */
   suite: z.string(),
+  /** The packages for amd64, as the members NAME.deb. */
   packages: z.array(Package),
+  /** Those for other architectures, as the members ARCHITECTURE/NAME.deb. Release 0.1.0 ignores them. */
+  architectures: z.record(z.string().regex(/^[a-z0-9]+$/), z.array(Package)).optional(),
 });
-export type BundledPackage = z.infer<typeof Package>;
-export type Manifest = z.infer<typeof Manifest>;
+type StoredManifest = z.infer<typeof StoredManifest>;
+
+export interface BundledPackage extends z.infer<typeof Package> {
+  /** Its path in the bundle. Default: NAME.deb. */
+  readonly member?: string;
+}
+
+/** A bundle's manifest as it applies to one architecture. */
+export interface Manifest extends Omit<StoredManifest, "packages" | "architectures"> {
+  readonly architecture: string;
+  /** Empty if the bundle has none for this architecture. */
+  readonly packages: readonly BundledPackage[];
+  /** All architectures for which the bundle has packages. */
+  readonly architectures: readonly string[];
+}
+
+/** `nodes` names those that have the `architecture`. */
+export function lacksArchitecture(architecture: string, nodes: string): Error {
+  return new Error(
+    `the bundle has no packages for ${architecture}, the architecture of ${nodes}; use the release's bundle for all ` +
+      `architectures, or build one with: make image ARCH=${architecture} && make release`,
+  );
+}
 
 const extracting = (bundle: string, member: string): string[] => [
   "--extract",
@@ -45,10 +71,18 @@ async function readMember(bundle: string, member: string): Promise<string | unde
   return failed ? undefined : stdout;
 }
 
-/** Reads the manifest and checks its signature. The keys that accepted it are left in `scratch` as `signers`. */
-export async function readManifest(bundle: string, root: string, scratch: string): Promise<Manifest> {
+/**
+ * Reads the manifest for `architecture`, by default that of the system below `root`, and checks its signature. The keys that
+ * accepted it are left in `scratch` as `signers`.
+ */
+export async function readManifest(
+  bundle: string,
+  root: string,
+  scratch: string,
+  architecture?: string,
+): Promise<Manifest> {
   const text = (await readMember(bundle, "manifest.json")) ?? "";
-  const manifest = parseManifest(text);
+  const manifest = selectArchitecture(parseManifest(text), architecture ?? (await architectureOf(root)));
   const trusted = await readFileIfExists(join(root, TRUSTED_SIGNERS));
   const signature = await readMember(bundle, "manifest.json.sig");
   if (signature === undefined) {
@@ -68,12 +102,28 @@ export async function readManifest(bundle: string, root: string, scratch: string
   return manifest;
 }
 
-function parseManifest(text: string): Manifest {
+function selectArchitecture(stored: StoredManifest, architecture: string): Manifest {
+  const lists = new Map<string, readonly BundledPackage[]>();
+  for (const [name, packages] of Object.entries(stored.architectures ?? {}))
+    lists.set(
+      name,
+      packages.map((one) => ({ ...one, member: `${name}/${one.name}.deb` })),
+    );
+  if (stored.packages.length > 0) lists.set("amd64", stored.packages);
+  return {
+    ...stored,
+    architecture,
+    packages: lists.get(architecture) ?? [],
+    architectures: [...lists.keys()],
+  };
+}
+
+function parseManifest(text: string): StoredManifest {
   let format = FORMAT;
   try {
     const json: unknown = JSON.parse(text);
     ({ format } = z.object({ format: z.int() }).parse(json));
-    return Manifest.parse(json);
+    return StoredManifest.parse(json);
   } catch (cause) {
     const message =
       format > FORMAT
@@ -86,11 +136,11 @@ function parseManifest(text: string): Manifest {
 /** Checks a package against the manifest, and copies it into `directory` if that is set. */
 export async function readPackage(
   bundle: string,
-  { name, size, sha256 }: BundledPackage,
+  { name, size, sha256, member = `${name}.deb` }: BundledPackage,
   directory?: string,
 ): Promise<void> {
   await using copy = directory === undefined ? undefined : await open(join(directory, `${name}.deb`), "w");
-  const tar = execa("tar", extracting(bundle, `${name}.deb`), {
+  const tar = execa("tar", extracting(bundle, member), {
     buffer: false,
     reject: false,
     stderr: "ignore",

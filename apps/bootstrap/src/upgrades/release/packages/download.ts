@@ -5,6 +5,7 @@ import type { GpuDriver } from "@cluster-os/api";
 import { describeError, type Timeouts } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import {
+  architectureOf,
   codenameOf,
   fieldOf,
   installedPackages,
@@ -15,7 +16,7 @@ import {
 import type { Update } from "../protocol.ts";
 import { heldBack, resolve } from "./apt.ts";
 import type { BundledPackage } from "./bundle.ts";
-import { DRIVERS, requireDriverFits } from "./drivers.ts";
+import { driverPackages, DRIVERS, requireDriverFits } from "./drivers.ts";
 import { packagesInUse } from "./reboot.ts";
 import { requiredBytes } from "./selection.ts";
 import { forbid, SUPPORTED_SERIES_PINS } from "./series.ts";
@@ -76,7 +77,7 @@ export async function download(root: string, update: Update["apt"], timeouts: Ti
       throw new Error(
         "it has no apt source with packages; add Debian's to /etc/apt/sources.list.d, or use --mirror",
       );
-    const requested = driver ? DRIVERS[driver].packages : [];
+    const requested = driver ? driverPackages(driver, await architectureOf(root)) : [];
     const resolution = await resolve(root, APT, ["upgrade", "--with-new-pkgs", ...requested]).catch(
       (cause: unknown) => {
         if (!driver) throw cause;
@@ -137,7 +138,7 @@ const exactly = (versions: ReadonlyMap<string, string>): string[] =>
 
 async function describe(root: string, versions: ReadonlyMap<string, string>): Promise<BundledPackage[]> {
   if (versions.size === 0) return [];
-  const native = await runIn(root, ["dpkg", "--print-architecture"]);
+  const native = await architectureOf(root);
   const records = await runIn(root, [
     "apt-cache",
     `--config-file=${DOWNLOADS}/apt.conf`,

@@ -1,7 +1,7 @@
 /** The GPU drivers that a rollout can install. Orders carry only a driver's name, never the names of packages. */
 import { isSupportedNvidiaCard, whyNoNvidiaDriver, type GpuDriver } from "@cluster-os/api";
 import { readGpus, rejectsModulesOf } from "@cluster-os/hardware";
-import { codenameOf, type InstalledPackage } from "../../dpkg.ts";
+import { architectureOf, codenameOf, type InstalledPackage } from "../../dpkg.ts";
 
 type Gpus = Awaited<ReturnType<typeof readGpus>>;
 
@@ -23,10 +23,15 @@ export const DRIVERS: Readonly<Record<GpuDriver, Driver>> = {
     vendor: "NVIDIA",
     supports: isSupportedNvidiaCard,
     whyNot: whyNoNvidiaDriver,
-    packages: ["nvidia-kernel-dkms", "linux-headers-amd64", "libcuda1", "nvidia-smi"],
+    packages: ["nvidia-kernel-dkms", "libcuda1", "nvidia-smi"],
     components: ["contrib", "non-free"],
   },
 };
+
+/** The packages to install, with the headers from which DKMS builds the module. */
+export function driverPackages(driver: GpuDriver, architecture: string): readonly string[] {
+  return [...DRIVERS[driver].packages, `linux-headers-${architecture}`];
+}
 
 export function workingGpus(gpus: Gpus): number {
   return gpus.filter(({ file }) => file !== undefined).length;
@@ -52,10 +57,9 @@ export async function requireDriverFits(
     );
   if ((await codenameOf(root)) !== "trixie")
     throw new Error("it does not run Debian 13; install the driver of its own distribution, and reboot");
-  if (!installed.some(({ name }) => name === "linux-image-amd64"))
-    throw new Error(
-      "the driver is built for Debian's standard kernel; install linux-image-amd64 and boot it first",
-    );
+  const kernel = `linux-image-${await architectureOf(root)}`;
+  if (!installed.some(({ name }) => name === kernel))
+    throw new Error(`the driver is built for Debian's standard kernel; install ${kernel} and boot it first`);
   if (await rejectsModulesOf(root, DKMS_CERTIFICATE))
     throw new Error(
       "Secure Boot would reject the driver. With a screen and a keyboard at this PC, either turn Secure Boot off in its " +

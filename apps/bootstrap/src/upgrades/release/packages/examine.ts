@@ -12,7 +12,7 @@ import {
 } from "../../dpkg.ts";
 import type { BundleCheck } from "../installer.ts";
 import { heldBack, localRepository, resolve } from "./apt.ts";
-import type { BundledPackage, Manifest } from "./bundle.ts";
+import { lacksArchitecture, type BundledPackage, type Manifest } from "./bundle.ts";
 import type { Download } from "./download.ts";
 import { requiredGpus, workingGpus } from "./drivers.ts";
 import { isCeph, needsRebootFor } from "./reboot.ts";
@@ -70,6 +70,7 @@ export async function examine(
       (download?.driver !== undefined && (packages.length > 0 || workingGpus(cards) < gpus)));
   const check = {
     version: "format" in offer ? offer.version : ownVersion(installed),
+    ...("format" in offer && { architectures: offer.architectures }),
     isCurrent: packages.length === 0 && !needsReboot,
     needsReboot,
     hasCeph: packages.some(isCeph),
@@ -107,6 +108,9 @@ async function fromBundle(
     throw new Error(`a downgrade from ${current} to ${version} is not supported; use a newer bundle`);
   if (await isOlder(root, current, upgradesFrom))
     throw new Error(`${version} cannot replace ${current} directly; upgrade to ${upgradesFrom} first`);
+  // A node that joins later with the bundle's version needs nothing from it.
+  if (manifest.packages.length === 0 && (debian || version !== current))
+    throw lacksArchitecture(manifest.architecture, "this node");
   if (debian && manifest.packages.every(isOwn))
     throw new Error(
       "the bundle has no Debian updates; leave out --debian, or use a bundle built with DEBIAN=1",
