@@ -70,6 +70,9 @@ jobs:
           TAG: ${{ github.ref_name }}
       - run: make test
       - run: make image usb
+      - name: Make room for the ARM64 build
+        run: rm -rf dist/*.raw dist/*.img ~/.cache/cluster-os/{disk-image,lab-root}
+      - run: make image ARCH=arm64
 
       - name: Check and sign the release
         env:
@@ -82,7 +85,7 @@ jobs:
           make release SIGNING_KEY="$key"
 
       - name: Make room for the sources
-        run: rm -rf dist/*.raw dist/*.img ~/.cache/cluster-os/{disk-image,lab-root,root-tree}
+        run: rm -rf dist/*.raw ~/.cache/cluster-os/{disk-image,root-tree}*
       - run: make release-sources
       - run: make release-assets
 

@@ -5,7 +5,11 @@ import { join } from "node:path";
 export const IMAGE_SOURCES = "infra/image/apt/debian.sources";
 
 /** Returns the options with which apt uses only `sources` (in deb822 format), and keeps its state in the directory `scratch`. */
-export async function privateApt(sources: string, scratch: string): Promise<string[]> {
+export async function privateApt(
+  sources: string,
+  scratch: string,
+  architecture = "amd64",
+): Promise<string[]> {
   for (const name of ["lists/partial", "archives/partial", "sources"])
     await mkdir(join(scratch, name), { recursive: true });
   await writeFile(join(scratch, "sources/debian.sources"), sources);
@@ -16,7 +20,8 @@ export async function privateApt(sources: string, scratch: string): Promise<stri
     "Dir::State": scratch,
     "Dir::State::Status": join(scratch, "status"),
     "Dir::Cache": scratch,
-    "APT::Architecture": "amd64",
+    "APT::Architecture": architecture,
+    "APT::Architectures": architecture,
     "APT::Install-Recommends": "false",
     "Acquire::Languages": "none",
     "Acquire::Retries": "3",

@@ -1,9 +1,10 @@
 /**
- * The file that `cluster-os upgrade` takes: a tar archive of manifest.json, its optional signature, and NAME.deb for each package.
+ * The file that `cluster-os upgrade` takes: a tar archive of manifest.json, its optional signature, NAME.deb for each package
+ * for amd64, and ARCHITECTURE/NAME.deb for the others.
  *
  *     [SIGNING_KEY=FILE] node tools/release/bundle.ts OUT.bundle PACKAGE.deb...
  */
-import { mkdtemp, readdir, rm, stat, symlink, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { execa } from "execa";
@@ -16,6 +17,18 @@ const UPGRADES_FROM = "0.1.0";
 const MANIFEST = "manifest.json";
 /** Nodes cannot transfer a bundle of 2 GiB. The rest is for the manifest and tar's headers. */
 const MAX_PACKAGE_BYTES = 2 ** 31 - 2 ** 23;
+/** The architecture whose packages are where release 0.1.0 looks for them. */
+const BASE_ARCHITECTURE = "amd64";
+
+interface Package {
+  readonly file: string;
+  readonly name: string;
+  readonly version: string;
+  readonly architecture: string;
+  readonly size: number;
+  readonly sha256: string;
+  readonly control: string;
+}
 
 export async function writeBundle(out: string, debs: readonly string[], signingKey?: string): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), "cluster-os-bundle-"));
@@ -27,31 +40,89 @@ export async function writeBundle(out: string, debs: readonly string[], signingK
         `The packages have ${Math.ceil(bytes / 2 ** 20)} MiB, but nodes cannot transfer a bundle of 2 GiB. ` +
           "Leave out Debian's packages (DEBIAN=1): nodes can get them with cluster-os upgrade --debian.",
       );
-    const packages = [];
-    for (const deb of debs) packages.push(await describePackage(deb));
-    const names = packages.map(({ name }) => `${name}.deb`);
-    const version = /^Version: (.+)$/m.exec(
-      packages.find(({ name }) => name === "cluster-os")?.control ?? "",
-    )?.[1];
-    if (version === undefined || new Set(names).size < names.length)
-      throw new ReleaseError("A bundle needs the package cluster-os, and takes one version of each package.");
-    const manifest = { format: 1, version, upgradesFrom: UPGRADES_FROM, suite: "trixie", packages };
+    const described: Package[] = [];
+    for (const deb of debs) described.push(await describePackage(deb));
+    const { version, lists } = byArchitecture(described);
+    const entries = [...lists].map(([name, list]) => [name, list.map(manifestEntry)] as const);
+    const { [BASE_ARCHITECTURE]: packages = [], ...others } = Object.fromEntries(entries);
+    const manifest = {
+      // Release 0.1.0 reads only `packages`, and must reject a bundle that has none there.
+      format: packages.length > 0 ? 1 : 2,
+      version,
+      upgradesFrom: UPGRADES_FROM,
+      suite: "trixie",
+      packages,
+      ...(Object.keys(others).length > 0 && { architectures: others }),
+    };
     await writeFile(join(directory, MANIFEST), JSON.stringify(manifest, null, 2));
     if (signingKey !== undefined) await sign(directory, signingKey, MANIFEST);
-    const members = [...(await readdir(directory)).sort(), ...names];
-    for (const [at, deb] of debs.entries()) await symlink(resolve(deb), join(directory, names[at] ?? ""));
+    const members = (await readdir(directory)).sort();
+    for (const [architecture, list] of lists) {
+      const prefix = architecture === BASE_ARCHITECTURE ? "" : architecture;
+      await mkdir(join(directory, prefix), { recursive: true });
+      for (const { name, file } of list) {
+        const member = join(prefix, `${name}.deb`);
+        await symlink(resolve(file), join(directory, member));
+        members.push(member);
+      }
+    }
+    // Nodes stream each member, so a package for all architectures must not be stored as a link.
     await execa({
       cwd: directory,
-    })`tar --create --dereference --owner=0 --group=0 --mode=644 --mtime=@1 --force-local --file=${resolve(out)} ${members}`;
+    })`tar --create --dereference --hard-dereference --owner=0 --group=0 --mode=644 --mtime=@1 --force-local --file=${resolve(out)} ${members}`;
   } finally {
     await rm(directory, { recursive: true });
   }
 }
 
-async function describePackage(deb: string) {
-  const control = (await execa`dpkg-deb --field ${deb}`).stdout.trim();
-  const name = /^Package: (.+)$/m.exec(control)?.[1];
-  return { name, size: (await stat(deb)).size, sha256: await digestOf(deb), control };
+/** Each architecture that has the package cluster-os gets its own packages, and those for all architectures. */
+function byArchitecture(packages: readonly Package[]): {
+  readonly version: string;
+  readonly lists: ReadonlyMap<string, readonly Package[]>;
+} {
+  const cores = packages.filter(({ name }) => name === "cluster-os");
+  const architectures = cores.map(({ architecture }) =>
+    architecture === "all" ? BASE_ARCHITECTURE : architecture,
+  );
+  const lists = new Map(
+    architectures.map((name) => [
+      name,
+      packages.filter(({ architecture }) => [name, "all"].includes(architecture)),
+    ]),
+  );
+  const version = cores[0]?.version;
+  const hasDuplicate = [...lists.values()].some(
+    (list) => new Set(list.map(({ name }) => name)).size < list.length,
+  );
+  if (version === undefined || hasDuplicate || cores.some((one) => one.version !== version))
+    throw new ReleaseError(
+      "A bundle needs the package cluster-os, and takes one version of each package for all architectures.",
+    );
+  const stray = packages.find(({ architecture }) => architecture !== "all" && !lists.has(architecture));
+  if (stray !== undefined)
+    throw new ReleaseError(
+      `${stray.file} is for ${stray.architecture}. Add the package cluster-os for that architecture, or leave this one out.`,
+    );
+  return { version, lists };
+}
+
+async function describePackage(file: string): Promise<Package> {
+  const control = (await execa`dpkg-deb --field ${file}`).stdout.trim();
+  const field = (name: string): string => new RegExp(`^${name}: (.+)$`, "m").exec(control)?.[1] ?? "";
+  const [name, version, architecture] = [field("Package"), field("Version"), field("Architecture")];
+  return {
+    file,
+    name,
+    version,
+    architecture,
+    size: (await stat(file)).size,
+    sha256: await digestOf(file),
+    control,
+  };
+}
+
+function manifestEntry({ name, size, sha256, control }: Package): object {
+  return { name, size, sha256, control };
 }
 
 if (import.meta.main) {

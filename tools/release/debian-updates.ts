@@ -13,12 +13,17 @@ export interface DebianUpdates {
 /** Downloads the current versions of an image's Debian packages, with all their dependencies, from the image's own apt sources. */
 export async function downloadDebianUpdates(
   repository: string,
+  architecture: string,
   image: readonly Component[],
   scratch: string,
 ): Promise<DebianUpdates> {
   // The metapackage brings the current kernel. The image's own may have left the archive.
   const names = image.map(({ name }) => name).filter((name) => !/^(cluster-os|linux-[a-z-]+-\d)/.test(name));
-  const options = await privateApt(await readFile(join(repository, IMAGE_SOURCES), "utf8"), scratch);
+  const options = await privateApt(
+    await readFile(join(repository, IMAGE_SOURCES), "utf8"),
+    scratch,
+    architecture,
+  );
   for (const args of [
     ["update", "--error-on=any"],
     ["install", "--download-only", "--yes", ...names],

@@ -1,6 +1,6 @@
 import { LicenseError } from "../licenses/error.ts";
 
-/** A problem that the user can fix. The message says how. */
+/** A problem that the user can fix. The message explains how. */
 export class ReleaseError extends Error {
   override readonly name = "ReleaseError";
 }

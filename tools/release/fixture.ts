@@ -70,6 +70,17 @@ export async function createCheckout(checkout: string): Promise<void> {
   await Promise.all([createDisk(checkout), createUsbImage(checkout), createIso(checkout)]);
 }
 
+/** Adds the outputs of `make image ARCH=arm64`. The packages have the same files, so system/ fits them too. */
+export async function addArm64(checkout: string): Promise<void> {
+  for (const name of PACKAGES) {
+    const script = `sed -i s/amd64/arm64/ "stage/$1/DEBIAN/control"
+      dpkg-deb --root-owner-group -Znone --build "stage/$1" dist; cp "dist/$1"_*_arm64.deb current`;
+    await shell(checkout, script, name);
+  }
+  const status = readFileSync(join(checkout, "system/var/lib/dpkg/status"), "utf8");
+  await createDisk(checkout, { "var/lib/dpkg/status": status.replaceAll("amd64", "arm64") }, "-arm64");
+}
+
 /** Builds a package into dist/ and current/. */
 export async function createPackage(checkout: string, name: string, content: string): Promise<void> {
   writeFiles(join(checkout, "stage", name), {
@@ -95,12 +106,12 @@ async function withSystem(
   rmSync(work, { recursive: true });
 }
 
-export function createDisk(checkout: string, changes: Files = {}): Promise<void> {
+export function createDisk(checkout: string, changes: Files = {}, suffix = ""): Promise<void> {
   const script = `truncate --size=10M disk
-    echo 'start=1MiB, size=8MiB, type=4F68BCE3-E8CD-4DB1-96E7-FBCAF984B709' | sfdisk --label gpt --no-reread --no-tell-kernel disk
+    echo 'start=1MiB, size=8MiB, name=cluster-os-root' | sfdisk --label gpt --no-reread --no-tell-kernel disk
     mkfs.ext4 -F -E offset=1048576 -d system disk 8M
-    qemu-img convert -f raw -O qcow2 disk ../dist/cluster-os-node.qcow2
-    gzip -1 <disk >../dist/cluster-os-node.raw.gz`;
+    qemu-img convert -f raw -O qcow2 disk ../dist/cluster-os-node${suffix}.qcow2
+    gzip -1 <disk >../dist/cluster-os-node${suffix}.raw.gz`;
   return withSystem(checkout, changes, (work) => shell(work, script));
 }
 

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { ARCHITECTURES, type Architecture } from "../architecture/index.ts";
 import { ALL_PACKAGES, entryOf, type PackageName } from "../deb/packages.ts";
 import { ReleaseError } from "./error.ts";
 import { filesBelow } from "./files.ts";
@@ -13,11 +14,21 @@ export interface Input {
   readonly command: string;
 }
 
-export const QCOW2: Input = { file: "cluster-os-node.qcow2", command: "make image" };
-export const RAW: Input = { file: "cluster-os-node.raw.gz", command: "make image" };
+export interface PackageInput extends Input {
+  readonly name: string;
+}
+
+/** The outputs for one architecture. */
+export interface Variant {
+  /** Debian's name. */
+  readonly architecture: string;
+  readonly debs: readonly PackageInput[];
+  readonly qcow2: Input;
+  readonly raw: Input;
+}
+
 export const USB_IMAGE: Input = { file: "cluster-os-usb.img.gz", command: "make usb" };
 export const ISO: Input = { file: "cluster-os-installer.iso", command: "make usb" };
-export const MEDIA = [QCOW2, RAW, USB_IMAGE, ISO];
 
 /** Built only if the k3s binary is provided, and not installed in the images. */
 export const OPTIONAL_PACKAGE = "cluster-os-k3s";
@@ -25,16 +36,32 @@ export const OPTIONAL_PACKAGE = "cluster-os-k3s";
 /** The directories that images are built from, in addition to the packages. */
 const RECIPES = ["infra/image", "tools/disk-image"];
 
-export function packageInputs(dist: string, version: string): (Input & { readonly name: string })[] {
-  return ALL_PACKAGES.map((name) => ({ name, command: commandFor(name) }))
-    .map((one) => ({ ...one, file: `${one.name}_${version}_amd64.deb` }))
-    .filter(({ name, file }) => name !== OPTIONAL_PACKAGE || existsSync(join(dist, file)));
+/** The default architecture, which also has the installer, and then each other one that has any output in `dist`. */
+export function variantsIn(dist: string, version: string): Variant[] {
+  return ARCHITECTURES.map((architecture) => variantOf(dist, version, architecture)).filter(
+    ({ debs, qcow2, raw }, index) =>
+      index === 0 || [...debs, qcow2, raw].some(({ file }) => existsSync(join(dist, file))),
+  );
 }
 
-function commandFor(name: PackageName): string {
-  const { kind } = entryOf(name);
-  if (kind === "optional") return `node tools/deb/build.ts ${name}`;
-  return kind === "image" ? "make image" : "make node";
+function variantOf(dist: string, version: string, { debian, suffix }: Architecture): Variant {
+  const make = (target: string): string => `make ${target}${suffix && ` ARCH=${debian}`}`;
+  const commandFor = (name: PackageName): string => {
+    const { kind } = entryOf(name);
+    if (kind === "optional")
+      return `${suffix && `CLUSTER_OS_ARCH=${debian} `}node tools/deb/build.ts ${name}`;
+    return make(kind === "image" ? "image" : "node");
+  };
+  return {
+    architecture: debian,
+    debs: ALL_PACKAGES.map((name) => ({
+      name,
+      command: commandFor(name),
+      file: `${name}_${version}_${debian}.deb`,
+    })).filter(({ name, file }) => name !== OPTIONAL_PACKAGE || existsSync(join(dist, file))),
+    qcow2: { file: `cluster-os-node${suffix}.qcow2`, command: make("image") },
+    raw: { file: `cluster-os-node${suffix}.raw.gz`, command: make("image") },
+  };
 }
 
 export function requirePresent(dist: string, inputs: readonly Input[]): void {
@@ -46,12 +73,12 @@ export function requirePresent(dist: string, inputs: readonly Input[]): void {
 }
 
 /** Every build writes its images again, so an image that is older than its recipe is stale. */
-export async function requireNewerThanRecipes(repository: string): Promise<void> {
+export async function requireNewerThanRecipes(repository: string, media: readonly Input[]): Promise<void> {
   for (const directory of RECIPES) {
     for (const name of await filesBelow(join(repository, directory))) {
       if (/\.(md|test\.ts)$/.test(name)) continue;
       const changed = (await stat(join(repository, directory, name))).mtimeMs;
-      for (const { file, command } of MEDIA) {
+      for (const { file, command } of media) {
         if ((await stat(join(repository, "dist", file))).mtimeMs >= changed) continue;
         throw new ReleaseError(
           `dist/${file} is stale: ${directory}/${name} is newer. Rebuild it with: ${command}`,

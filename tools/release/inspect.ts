@@ -10,7 +10,7 @@ import type { PackageContents } from "./package.ts";
 const CONFIG = "cluster-os.yaml";
 const STATUS = "var/lib/dpkg/status";
 
-/** Files that belong to one machine or one cluster. They are allowed only if they are empty. */
+/** Files that belong to one node or one cluster. They are allowed only if they are empty. */
 const PRIVATE_FILES =
   /^(var\/lib\/cluster-os\/|root\/\.ssh\/|etc\/(machine-id$|munge\/|ssh\/ssh_host_|cluster-os\/(?!cluster-os\.yaml$)))/;
 
@@ -35,7 +35,7 @@ export async function inspect(
   requireTemplate(await readFile(join(system, "etc/cluster-os", CONFIG)), template);
   for (const file of files.filter((one) => PRIVATE_FILES.test(one))) {
     if ((await readFile(join(system, file))).length > 0) {
-      throw new ReleaseError(`contains /${file}, which belongs to one machine or cluster.`);
+      throw new ReleaseError(`contains /${file}, which belongs to one node or cluster.`);
     }
   }
   for (const one of packages) {

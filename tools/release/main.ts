@@ -52,9 +52,13 @@ try {
 }
 
 /** Packages are cached by their inputs, so this takes seconds if they are up to date. */
-async function buildPackages(names: readonly string[], out: string): Promise<void> {
+async function buildPackages(names: readonly string[], out: string, architecture: string): Promise<void> {
   const args = [join(REPOSITORY, "tools/deb/build.ts"), "--out", out, ...names];
-  await execa(process.execPath, args, { cwd: REPOSITORY, cancelSignal: stop.signal });
+  await execa(process.execPath, args, {
+    cwd: REPOSITORY,
+    env: { CLUSTER_OS_ARCH: architecture },
+    cancelSignal: stop.signal,
+  });
 }
 
 function describe(error: unknown): unknown {

@@ -27,7 +27,7 @@ const SYSTEM_PATHS = [
   "var/lib/dpkg",
 ];
 
-const ROOT_PARTITION_TYPE = "4F68BCE3-E8CD-4DB1-96E7-FBCAF984B709";
+const ROOT_PARTITION_NAME = "cluster-os-root";
 
 // Debian keeps sfdisk and debugfs out of a normal user's PATH.
 const run = execa({ env: { PATH: `${process.env["PATH"]}:/usr/sbin:/sbin`, MTOOLS_SKIP_CHECK: "1" } });
@@ -43,7 +43,7 @@ export async function openDisk(compressed: string, qcow2: string, scratch: strin
   }
   if (compared instanceof Error) throw compared;
 
-  const root = (await partitionsOf(raw)).find(({ type }) => type === ROOT_PARTITION_TYPE);
+  const root = (await partitionsOf(raw)).find(({ name }) => name === ROOT_PARTITION_NAME);
   if (root === undefined) throw new ReleaseError("has no root partition.");
   const system = join(scratch, "system");
   for (const path of SYSTEM_PATHS) await mkdir(join(system, dirname(path)), { recursive: true });
@@ -95,11 +95,11 @@ async function decompress(compressed: string, scratch: string): Promise<string> 
   return raw;
 }
 
-async function partitionsOf(raw: string): Promise<{ readonly offset: number; readonly type: string }[]> {
+async function partitionsOf(raw: string): Promise<{ readonly offset: number; readonly name: string }[]> {
   const { partitiontable } = JSON.parse((await run`sfdisk --json ${raw}`).stdout) as {
     readonly partitiontable: {
-      readonly partitions?: readonly { readonly start: number; readonly type: string }[];
+      readonly partitions?: readonly { readonly start: number; readonly name?: string }[];
     };
   };
-  return (partitiontable.partitions ?? []).map(({ start, type }) => ({ offset: start * 512, type }));
+  return (partitiontable.partitions ?? []).map(({ start, name = "" }) => ({ offset: start * 512, name }));
 }

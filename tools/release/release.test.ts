@@ -7,6 +7,7 @@ import { execa } from "execa";
 import { writeBundle } from "./bundle.ts";
 import { ReleaseError } from "./error.ts";
 import {
+  addArm64,
   createCheckout,
   createDisk,
   createIso,
@@ -118,6 +119,40 @@ describe("a release", function () {
     });
   });
 
+  it("has the ARM64 outputs too if they are in dist, with both architectures in one bundle", async () => {
+    await addArm64(checkout);
+    const compared: string[] = [];
+    await run({
+      buildPackages: async (_, out, architecture) => {
+        compared.push(architecture);
+        cpSync(join(checkout, "current"), out, { recursive: true });
+      },
+    });
+    expect(compared).to.deep.equal(["amd64", "arm64"]);
+    const debs = DEBS.map((name) => name.replace("amd64", "arm64"));
+    const images = ["cluster-os-node-arm64.qcow2", "cluster-os-node-arm64.raw.gz"];
+    const checked = await execa("sha256sum", ["--check", "--strict", "SHA256SUMS"], { cwd: dist("release") });
+    expect(checked.stdout.split("\n")).to.have.members(
+      [...DEBS, ...debs, ...IMAGES, ...images, BUNDLE, ...DOCUMENTS].map((name) => `${name}: OK`),
+    );
+    expect(
+      (await execa("tar", ["--list", "--file", dist("release", BUNDLE)])).stdout.split("\n"),
+    ).to.have.members(["manifest.json", ...PACKAGES.flatMap((name) => [`${name}.deb`, `arm64/${name}.deb`])]);
+    const { dependencies } = JSON.parse(readFileSync(dist("release", SBOM), "utf8")) as Sbom;
+    expect(dependencies.find(({ ref }) => ref === images[0])?.dependsOn).to.have.members([
+      ...debs,
+      "pkg:deb/debian/libstdc%2B%2B6@14.2.0-19?arch=arm64&distro=debian-13&upstream=gcc-14",
+    ]);
+  });
+
+  it("has no bundle with a package whose architecture lacks cluster-os", async () => {
+    await addArm64(checkout);
+    const debs = ["cluster-os_1.2.3_amd64.deb", "cluster-os-slurm_1.2.3_arm64.deb"].map((name) => dist(name));
+    expect(await writeBundle(dist("a.bundle"), debs).catch(String)).to.include(
+      "is for arm64. Add the package",
+    );
+  });
+
   it("has no bundle that is too large for the nodes", async () => {
     truncateSync(dist(DEBS[0] ?? ""), 2 ** 31);
     const error = await writeBundle(dist("a.bundle"), [dist(DEBS[0] ?? "")]).catch((error: unknown) => error);
@@ -171,6 +206,11 @@ describe("a release", function () {
       "missing outputs",
       () => ["cluster-os-node.qcow2", "cluster-os-installer.iso"].forEach((name) => rmSync(dist(name))),
       /qcow2 is missing.*make image\n.*iso is missing.*make usb/,
+    ],
+    [
+      "ARM64 packages without their image",
+      () => writeFiles(dist(), { "cluster-os_1.2.3_arm64.deb": "" }),
+      /cluster-os-node-arm64.qcow2 is missing.*make image ARCH=arm64/,
     ],
     [
       "a package that differs from the source",

@@ -6,7 +6,7 @@ import { writeBundle } from "./bundle.ts";
 import { downloadDebianUpdates } from "./debian-updates.ts";
 import { ReleaseError } from "./error.ts";
 import { digestOf, filesBelow } from "./files.ts";
-import { ISO, MEDIA, OPTIONAL_PACKAGE, packageInputs, QCOW2, RAW, USB_IMAGE } from "./inputs.ts";
+import { ISO, OPTIONAL_PACKAGE, USB_IMAGE, variantsIn, type Variant } from "./inputs.ts";
 import { requireNewerThanRecipes, requirePresent, type Input } from "./inputs.ts";
 import { inspect } from "./inspect.ts";
 import { openDisk, openIso, openUsbImage, type Medium } from "./media.ts";
@@ -26,7 +26,7 @@ export interface ReleaseOptions {
   /** Whether the upgrade bundle gets Debian's current packages too, which needs a mirror. */
   readonly debian?: boolean;
   /** Builds these packages from the current source into the directory `out`. */
-  readonly buildPackages: (names: readonly string[], out: string) => Promise<void>;
+  readonly buildPackages: (names: readonly string[], out: string, architecture: string) => Promise<void>;
   readonly log: (line: string) => void;
   /** Stops the run before its next step. */
   readonly signal?: AbortSignal;
@@ -39,15 +39,25 @@ interface Run extends ReleaseOptions {
   readonly step: <Result>(title: string, use: (scratch: string) => Promise<Result>) => Promise<Result>;
 }
 
+type Contents = Omit<Artifact, "sha256">;
+
+interface CheckedVariant extends Variant {
+  readonly packages: readonly PackageContents[];
+  readonly disk: Contents;
+  /** All its files, in the order of the release's lists. */
+  readonly contents: readonly Contents[];
+}
+
 /** Creates dist/release. After a failure, it is as it was before. */
 export async function release(options: ReleaseOptions): Promise<void> {
   const { repository, signingKey, log, signal } = options;
   const dist = join(repository, "dist");
   const manifest = await readJson<{ version: string }>(join(repository, "package.json"));
-  const debs = packageInputs(dist, manifest.version);
-  const inputs = [...debs, ...MEDIA];
+  const variants = variantsIn(dist, manifest.version);
+  const media = [...variants.flatMap(({ qcow2, raw }) => [qcow2, raw]), USB_IMAGE, ISO];
+  const inputs = [...variants.flatMap(({ debs }) => debs), ...media];
   requirePresent(dist, inputs);
-  await requireNewerThanRecipes(repository);
+  await requireNewerThanRecipes(repository, media);
 
   const work = await mkdtemp(join(dist, ".release-"));
   const draft = join(work, "release");
@@ -63,14 +73,13 @@ export async function release(options: ReleaseOptions): Promise<void> {
     await mkdir(draft);
     for (const { file } of inputs) await link(join(dist, file), join(draft, file));
     const run = { ...options, draft, step };
-    const packages = await checkPackages(run, debs);
+    const checked: CheckedVariant[] = [];
+    for (const [index, one] of variants.entries()) checked.push(await checkVariant(run, one, index === 0));
     // Unless the commit is tagged, this is the version of a development build.
-    const { version } = packages.find(({ name }) => name === "cluster-os") ?? manifest;
-    const media = await checkMedia(run, packages);
+    const { version } = checked[0]?.packages.find(({ name }) => name === "cluster-os") ?? manifest;
     const contents = [
-      ...packages.map(({ file, components }) => ({ name: file, components, includes: [] })),
-      ...media,
-      await addBundle(run, `cluster-os-${version}.bundle`, debs, media[0]?.components),
+      ...checked.flatMap((one) => one.contents),
+      ...(await addBundles(run, version, checked)),
     ];
     await step("Writing the SBOM, the list of sources and the checksums", async () => {
       const artifacts: Artifact[] = [];
@@ -102,34 +111,53 @@ export async function release(options: ReleaseOptions): Promise<void> {
   }
 }
 
+/**
+ * One bundle has the packages of all architectures. Debian's packages for more than one would exceed a bundle's size limit, so
+ * each architecture then gets a further bundle with its own.
+ */
+async function addBundles(
+  run: Run,
+  version: string,
+  variants: readonly CheckedVariant[],
+): Promise<Contents[]> {
+  const stem = `cluster-os-${version}`;
+  if (variants.length === 1) return [await addBundle(run, `${stem}.bundle`, variants, run.debian === true)];
+  const bundles = [await addBundle(run, `${stem}.bundle`, variants, false)];
+  if (run.debian !== true) return bundles;
+  for (const one of variants)
+    bundles.push(await addBundle(run, `${stem}-${one.architecture}.bundle`, [one], true));
+  return bundles;
+}
+
 function addBundle(
-  { repository, draft, step, debian, signingKey }: Run,
+  { repository, draft, step, signingKey }: Run,
   name: string,
-  debs: readonly Input[],
-  image: Artifact["components"] = [],
-): Promise<Omit<Artifact, "sha256">> {
+  variants: readonly CheckedVariant[],
+  hasDebian: boolean,
+): Promise<Contents> {
   return step(`Writing ${name}`, async (scratch) => {
-    const updates =
-      debian === true
-        ? await downloadDebianUpdates(repository, image, scratch)
-        : { debs: [], components: [] };
-    const includes = debs.map(({ file }) => file);
+    const updates = [];
+    for (const { architecture, disk } of hasDebian ? variants : [])
+      updates.push(
+        await downloadDebianUpdates(repository, architecture, disk.components, join(scratch, architecture)),
+      );
+    const includes = variants.flatMap(({ debs }) => debs.map(({ file }) => file));
     await writeBundle(
       join(draft, name),
-      [...includes.map((file) => join(draft, file)), ...updates.debs],
+      [...includes.map((file) => join(draft, file)), ...updates.flatMap(({ debs }) => debs)],
       signingKey,
     );
-    return { name, components: updates.components, includes };
+    return { name, components: updates.flatMap(({ components }) => components), includes };
   });
 }
 
 async function checkPackages(
   { draft, step, buildPackages }: Run,
-  debs: readonly (Input & { readonly name: string })[],
+  { architecture, debs }: Variant,
 ): Promise<PackageContents[]> {
-  await step("Comparing the packages with the source", async (scratch) => {
+  await step(`Comparing the packages for ${architecture} with the source`, async (scratch) => {
     const names = debs.map(({ name }) => name);
-    await buildPackages(names, scratch);
+    await buildPackages(names, scratch, architecture);
     for (const { file, command } of debs) {
       if ((await digestOf(join(draft, file))) === (await digestOf(join(scratch, file)))) continue;
       throw new ReleaseError(
@@ -144,10 +172,9 @@ async function checkPackages(
   return packages;
 }
 
-async function checkMedia(
-  { repository, draft, step }: Run,
-  packages: readonly PackageContents[],
-): Promise<Omit<Artifact, "sha256">[]> {
+async function checkVariant(run: Run, variant: Variant, hasInstaller: boolean): Promise<CheckedVariant> {
+  const { repository, draft, step } = run;
+  const packages = await checkPackages(run, variant);
   const template = await readFile(join(repository, "infra/image/cluster-os.yaml"));
   const installed = packages.filter(({ name }) => name !== OPTIONAL_PACKAGE);
   const includes = installed.map(({ file }) => file);
@@ -161,10 +188,16 @@ async function checkMedia(
         throw new ReleaseError(`dist/${file} ${problemOf(cause)} Rebuild it with: ${command}`, { cause });
       }
     });
-  const usb = await check(USB_IMAGE, openUsbImage);
-  const iso = await check(ISO, openIso);
-  const raw = await check(RAW, (file, scratch) => openDisk(file, join(draft, QCOW2.file), scratch));
-  return [usb, iso, raw, { ...raw, name: QCOW2.file }];
+  const { qcow2, raw } = variant;
+  const installers = hasInstaller ? [await check(USB_IMAGE, openUsbImage), await check(ISO, openIso)] : [];
+  const disk = await check(raw, (file, scratch) => openDisk(file, join(draft, qcow2.file), scratch));
+  const contents = [
+    ...packages.map(({ file, components }) => ({ name: file, components, includes: [] })),
+    ...installers,
+    disk,
+    { ...disk, name: qcow2.file },
+  ];
+  return { ...variant, packages, disk, contents };
 }
 
 function problemOf(error: unknown): string {

@@ -11,7 +11,7 @@ export interface Artifact {
   readonly includes: readonly string[];
 }
 
-/** A CycloneDX 1.6 document. Its dependency graph says which artifact contains which component. */
+/** A CycloneDX 1.6 document. Its dependency graph shows which artifact contains which component. */
 export function renderSbom(version: string, artifacts: readonly Artifact[], now: Date): object {
   const libraries = new Map(artifacts.flatMap(({ components }) => components).map((one) => [one.purl, one]));
   return {
