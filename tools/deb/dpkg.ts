@@ -37,7 +37,8 @@ export async function pack({ name, version, kubernetes, units, root, file }: Pac
     RESTARTED_UNITS: units.restarted.join(" "),
   };
   for (const script of ["control", "postinst", "prerm", "postrm"]) {
-    await writeFile(join(control, script), fill(await readFile(join(sources, script), "utf8"), values));
+    const text = fill(await readFile(join(sources, script), "utf8"), values);
+    await writeFile(join(control, script), script === "control" ? restrictTo(TARGET.debian, text) : text);
     await chmod(join(control, script), script === "control" ? 0o644 : 0o755);
   }
   const conffiles = await conffilesOf(root);
@@ -83,6 +84,13 @@ export function fill(template: string, values: Readonly<Record<string, string>>)
     if (value === undefined) throw new Error(`a packaging script uses @${name}@, which has no value`);
     return value;
   });
+}
+
+/** Resolves dependencies such as `ceph-fuse [amd64]`, which apply to one architecture. Such a one cannot be first in its field. */
+export function restrictTo(architecture: string, control: string): string {
+  return control.replace(/(, [^,\n]+) \[(\w+)\]/g, (_, dependency: string, only: string) =>
+    only === architecture ? dependency : "",
+  );
 }
 
 async function installedKib(root: string): Promise<number> {
