@@ -2,7 +2,7 @@
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { execa } from "execa";
-import { architectureNamed, TARGET, type Architecture } from "../architecture/index.ts";
+import { HOST, TARGET, type Architecture } from "../architecture/index.ts";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 
@@ -11,9 +11,6 @@ export const SERVER_TREE = "/usr/lib/cluster-os/jupyter";
 export const PYTHON = "python3.13";
 /** The platform whose wheels pip selects and accepts. */
 export const PLATFORM = `linux-${TARGET.uname}`;
-
-/** The architecture of the build host. Its root's Python installs the wheels of every architecture, without emulation. */
-export const HOST = architectureNamed(undefined);
 
 /** Each architecture has its own directory, so that keys can be the same for all of them. */
 export function cacheOf(part: string, { suffix }: Architecture = TARGET): string {

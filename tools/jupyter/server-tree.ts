@@ -3,18 +3,10 @@ import { existsSync } from "node:fs";
 import { cp, glob, mkdir, readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { execa } from "execa";
+import { HOST } from "../architecture/index.ts";
 import { REPOSITORY } from "../deb/args.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
-import {
-  cacheOf,
-  debianRoot,
-  debianRootKey,
-  HOST,
-  PLATFORM,
-  PYTHON,
-  runPython,
-  SERVER_TREE,
-} from "./debian.ts";
+import { cacheOf, debianRoot, debianRootKey, PLATFORM, PYTHON, runPython, SERVER_TREE } from "./debian.ts";
 
 const SOURCES = join(REPOSITORY, "apps/jupyter-hub-config/python");
 const REQUIREMENTS = join(SOURCES, "requirements.txt");
