@@ -54,10 +54,17 @@ describe("up", () => {
     expect(await lanOf("--network link-local")).to.equal(undefined);
   });
 
+  it("starts no router on a bridge of the host", async () => {
+    const lab = new FormingLab();
+    expect(await type("up --bridge br0", { lab })).to.include({ exitCode: 0, stderr: "" });
+    expect(lab.booted[0]).to.include({ bridge: "br0" }).and.not.have.property("lan");
+  });
+
   for (const [flags, message] of [
     ["--network wifi", "must be lan or link-local"],
     ["--lan-subnet 10.0.0.0/8", "is not a private IPv4 network with 24 bits"],
     ["--network link-local --lease-delay 5", "need a router"],
+    ["--bridge br0 --network lan", "--bridge cannot be combined"],
     ["--config-line nonsense", "the nodes' config file"],
   ] as const) {
     it(`rejects ${flags} before it boots anything`, async () => {
@@ -189,7 +196,7 @@ describe("up", () => {
     expect(await type("up --nodes 5", { lab })).to.include({
       exitCode: 2,
       stderr:
-        "cluster-os: 3 machines are already running, not 5; stop them first: cluster-os down\nusage: cluster-os lab up [--nodes N] [--driver nspawn|qemu] [--features LIST] [--storage-sizes LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]\n",
+        "cluster-os: 3 machines are already running, not 5; stop them first: cluster-os down\nusage: cluster-os lab up [--nodes N] [--driver nspawn|qemu] [--features LIST] [--storage-sizes LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--bridge NAME] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]\n",
     });
   });
 

@@ -231,7 +231,8 @@ export class Lab {
     copiesImages = false,
   ): Promise<CgroupMode> {
     if (lan) lanOf(lan.subnet);
-    if (lan && bridge !== undefined) throw new LabError("a lab on a bridge of the host cannot have its own router");
+    if (lan && bridge !== undefined)
+      throw new LabError("a lab on a bridge of the host cannot have its own router");
     const programs = [...PROGRAMS[driver], ...(lan ? LAN_PROGRAMS : [])];
     const host = await probeHost(this.#store.directory, await readCgroupInfo(), programs);
     const memory = memoryMib === undefined ? {} : { memoryBytes: memoryMib * 2 ** 20 };

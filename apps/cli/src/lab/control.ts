@@ -15,6 +15,8 @@ export interface LabUpOptions {
   readonly config: string;
   /** Adds a router and a laptop. Without it, nodes have only IPv6 link-local addresses. */
   readonly lan?: LanSettings;
+  /** A bridge of this host to connect the machines to, instead of `lan`. */
+  readonly bridge?: string;
   /** The feature packages to install: "all", "none", or names separated by commas. */
   readonly features?: string;
   /** The bytes of shared storage on each machine. */

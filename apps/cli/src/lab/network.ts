@@ -4,13 +4,20 @@ import { UsageError } from "../command.ts";
 
 export interface NetworkFlags {
   readonly network?: string | undefined;
+  readonly bridge?: string | undefined;
   readonly "lan-subnet"?: string | undefined;
   readonly "lease-delay"?: string | undefined;
 }
 
-/** Parses the LAN flags of `up`. Returns undefined for a link-local network. */
+/** Parses the LAN flags of `up`. Returns undefined for a link-local network and for a bridge of the host. */
 export function parseLan(flags: NetworkFlags): LanSettings | undefined {
   const { network = "lan", "lan-subnet": subnet, "lease-delay": delay } = flags;
+  if (flags.bridge !== undefined) {
+    if ([flags.network, subnet, delay].every((flag) => flag === undefined)) return undefined;
+    throw new UsageError(
+      "--bridge cannot be combined with --network, --lan-subnet or --lease-delay, because the machines use the bridge's network",
+    );
+  }
   if (network === "link-local") {
     if (subnet === undefined && delay === undefined) return undefined;
     throw new UsageError("--lan-subnet and --lease-delay need a router, and --network link-local has none");

@@ -6,6 +6,7 @@ import type { LabNames } from "../names.ts";
 import { exists, findCgroups, membersOf, readCgroupInfo, removeCgroup } from "./cgroup-files.ts";
 import { thaw } from "./freezer.ts";
 import { abortFuseMountsOf } from "./fuse.ts";
+import { detachHostBridge } from "./host-bridge.ts";
 import { listNamespaces, NAMESPACES, removeVeth, removeNamespace } from "./ip.ts";
 import {
   findLaunches,
@@ -29,7 +30,8 @@ export async function cleanMachine({ names, store }: CleanOptions, number: numbe
 }
 
 /** Kills and removes all of a lab's resources, recorded or not, including its directory. Returns whether there were any. */
-export function cleanLab({ names, store }: CleanOptions): Promise<boolean> {
+export async function cleanLab({ names, store }: CleanOptions): Promise<boolean> {
+  await detachHostBridge(names);
   return cleanUntilEmpty(() => observeLab(names, store));
 }
 

@@ -42,7 +42,7 @@ interface Pace {
 export const up: LabCommand = {
   name: "up",
   usage:
-    "[--nodes N] [--driver nspawn|qemu] [--features LIST] [--storage-sizes LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
+    "[--nodes N] [--driver nspawn|qemu] [--features LIST] [--storage-sizes LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--bridge NAME] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
   summary: "start a lab on this host and wait until its cluster is ready",
   details: [
     "Needs root. It builds missing packages and images first. If the lab is already running, it only waits.",
@@ -66,6 +66,8 @@ export const up: LabCommand = {
     "--lan-subnet CIDR   the LAN's private /24 (default 192.168.77.0/24)",
     "--lease-delay SECONDS",
     "                    how long the router takes to offer a lease, 0 to 60 (default 3)",
+    "--bridge NAME       connect the machines to this existing bridge of the host, without the lab's router. Their MAC",
+    "                    addresses follow from CLUSTER_OS_LAB, so give each lab on that network its own name.",
     "--config-line LINE  a line to append to every node's config file; can be repeated",
     "--mpi               finish by running an MPI job on all nodes with SLURM",
     "--no-wait           return once the machines have started; run `up` again to wait for the cluster",
@@ -83,6 +85,7 @@ export const up: LabCommand = {
       network: { type: "string" },
       "lan-subnet": { type: "string" },
       "lease-delay": { type: "string" },
+      bridge: { type: "string" },
       "config-line": { type: "string", multiple: true },
       mpi: { type: "boolean" },
       "no-wait": { type: "boolean" },
@@ -110,12 +113,13 @@ export const up: LabCommand = {
     });
     const timeouts = new Timeouts(checkConfig(config).patience);
     const progress = openProgress(context.stdout, () => context.clock.now());
-    const { features } = values;
+    const { features, bridge } = values;
     const options = {
       driver,
       nodes,
       config,
       ...(lan && { lan }),
+      ...(bridge !== undefined && { bridge }),
       ...(features !== undefined && { features }),
       ...(storageSizes && { storageSizes }),
     };

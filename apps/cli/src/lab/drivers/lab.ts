@@ -36,7 +36,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
     }),
     isPossible: true,
     machines: async () => (await lab.machines()).map((machine) => new RealLabMachine(machine)),
-    up: async ({ driver, nodes, config, lan, features, storageSizes = [], onStep }: LabUpOptions) => {
+    up: async ({ driver, nodes, config, lan, bridge, features, storageSizes = [], onStep }: LabUpOptions) => {
       // Validate before the build, which takes minutes.
       const choice = features ?? (env["CLUSTER_OS_FEATURES"] || undefined);
       const chosen = chooseFeatures(choice, await findFeatures(repository), driver);
@@ -49,6 +49,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
         features: chosen,
         storageSizes,
         ...(lan && { lan }),
+        ...(bridge !== undefined && { bridge }),
         ...(driver === "qemu" ? { memoryMib } : {}),
       });
       await buildLab(repository, driver, env, onStep);
@@ -61,6 +62,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
         features: chosen,
         storageSizes,
         ...(lan && { lan }),
+        ...(bridge !== undefined && { bridge }),
         onStep: ({ what }) => onStep(what),
       });
       if (mirror !== undefined) await lab.router().serve(CONDA_MIRROR, mirror);
