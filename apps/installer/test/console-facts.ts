@@ -48,7 +48,7 @@ export function factsOf(status: NodeStatus, change: Partial<Facts> = {}): Facts 
     bootstrap: { state: "running", status },
     nics: [CABLE],
     isNetworkStarting: false,
-    hasJoinKey: true,
+    isJoinOnly: false,
     configProblems: [],
     isRescueShellOpen: false,
     timeouts: Timeouts.DEFAULT,

@@ -71,7 +71,7 @@ describe("console: the screen", () => {
       "cluster-os approve n-k3v7q2m9xa",
       factsOf({ ...SEARCHING, discovery: { ...SEARCHING.discovery, stage: "pending" } }),
     ],
-    ["Without a joinKey", factsOf(SEARCHING, { hasJoinKey: false })],
+    ["the cluster that clusterId", factsOf(SEARCHING, { isJoinOnly: true })],
     ["0 of 1 are healthy", factsOf({ ...SERVING, controlPlane: { voters: [down], learners: [] } })],
     ["services on this node", factsOf({ ...SERVING, kubernetes: { state: "starting", epoch: 0 } })],
     ["has left its cluster", factsOf(SERVING, { bootstrap: { state: "left" } })],

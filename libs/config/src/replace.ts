@@ -16,14 +16,18 @@ export function withAccess(text: string, settings: AccessSettings): string {
   const expected = { ...parseConfigFile(text), ...Object.fromEntries(fields) };
   const edited = [
     fields.reduce((result, [name, value]) => replaceField(result, name, render(name, value)), text),
-    `${Object.entries(expected)
-      .flatMap(([name, value]) => render(name, value))
-      .join("\n")}\n`,
+    renderConfigFile(expected),
   ].find((candidate) => readsAs(Buffer.from(candidate), expected));
   if (edited !== undefined) return edited;
   throw new ConfigFileError(CONFIG_FILE_PATH, [
     { message: "wifi and sshKeys cannot be set in this file without changing another value" },
   ]);
+}
+
+/** The text of a config file with these values and no comments. */
+export function renderConfigFile(config: ClusterConfigFile): string {
+  const lines = Object.entries(config).flatMap(([name, value]) => render(name, value));
+  return `${lines.join("\n")}\n`;
 }
 
 function replaceField(text: string, name: string, replacement: readonly string[]): string {

@@ -10,21 +10,25 @@ import {
   type InspectedDisk,
   type Layout,
 } from "@cluster-os/disks";
-import { chooseDisk, diskLine, type Choice } from "./choice.ts";
+import { chooseDisk, diskLine, type Choice, type DiskRule } from "./choice.ts";
 import { askToErase, countDown } from "./consent.ts";
 import type { BootLoader } from "./drivers/boot-loader.ts";
 import { readFirmware } from "./drivers/firmware.ts";
+import { keepLiveFiles } from "./drivers/live-files.ts";
 import { findMedium, type Medium } from "./drivers/medium.ts";
-import { verifyPayload } from "./drivers/payload.ts";
+import { installPackages } from "./drivers/packages.ts";
+import { verifyPayload, type Payload } from "./drivers/payload.ts";
+import { fetchPackageList, fetchSettings } from "./drivers/server.ts";
 import { addJoinKey, readSettings, saveLog } from "./drivers/settings.ts";
 import { writeSystem } from "./drivers/system.ts";
 import { InstallError, messageOf } from "./error.ts";
 import { bootAdvice, hiddenDiskAdvice, type Firmware } from "./firmware.ts";
+import { chooseDiskForNetworkBoot, withTimeLimit } from "./network-boot.ts";
 import { repairNode } from "./repair.ts";
 import { printable, progressLines, type Screen } from "./screen.ts";
 
 export interface InstallerOptions {
-  /** Where the stick or the ISO is mounted. */
+  /** Where the stick, the ISO or the download of a network boot is mounted. */
   readonly mediumDirectory: string;
   /** A directory for mount points. */
   readonly workDirectory: string;
@@ -33,6 +37,8 @@ export interface InstallerOptions {
   readonly sysDirectory: string;
   /** The entry of the boot menu that started the installer. */
   readonly task: "install" | "reinstall" | "repair";
+  /** The URL of the node that this host was started from, after a network boot. */
+  readonly server?: string | undefined;
   readonly screen: Screen;
   readonly bootLoader: BootLoader;
 }
@@ -40,8 +46,23 @@ export interface InstallerOptions {
 /** `finished-with-advice`: the screen shows something that the user must do after the restart. */
 type Outcome = "finished" | "finished-with-advice" | "stopped";
 
+type Offer = Exclude<Choice, { action: "keep" | "stop" }>;
+
+interface Survey {
+  readonly disks: readonly InspectedDisk[];
+  readonly firmware: Firmware;
+}
+
+/** What differs between an installation from the stick and one from a node. */
+interface Source {
+  readonly configText: string;
+  readonly complete: (root: string, payload: Payload) => Promise<void>;
+  readonly nextStep: string;
+}
+
 /** Runs attempts until one succeeds or the user gives up. Returns what the host does next. */
-export async function runInstaller(options: InstallerOptions): Promise<"reboot" | "poweroff"> {
+export async function runInstaller(given: InstallerOptions): Promise<"reboot" | "poweroff"> {
+  const options = given.server === undefined ? given : { ...given, screen: withTimeLimit(given.screen) };
   for (;;) {
     const outcome = await new Attempt(options).run();
     if (outcome !== "stopped") {
@@ -53,7 +74,8 @@ export async function runInstaller(options: InstallerOptions): Promise<"reboot" 
       "Press Enter to try again, or type OFF to power off or RESTART to restart:",
     );
     const word = answer?.trim().toLowerCase();
-    if (word === "off") return "poweroff";
+    // Without an answer after a network boot, a restart would only come back here.
+    if (word === "off" || word === undefined) return "poweroff";
     if (word === "restart") return "reboot";
   }
 }
@@ -86,17 +108,18 @@ class Attempt {
   }
 
   async run(): Promise<Outcome> {
-    const { mediumDirectory, workDirectory, devices, task } = this.#options;
+    const { mediumDirectory, workDirectory, devices, task, server } = this.#options;
     try {
       this.#screen.show("Cluster-OS installer");
+      if (server !== undefined) return await this.#installFromNode(server);
       this.#medium = await findMedium(mediumDirectory, workDirectory, devices);
-      return await (task === "repair" ? this.#repair(this.#medium) : this.#install(this.#medium));
+      return await (task === "repair" ? this.#repair(this.#medium) : this.#installFromMedium(this.#medium));
     } catch (error) {
       this.#screen.show(`${task === "repair" ? "Repair" : "Installation"} stopped: ${messageOf(error)}`);
       const advice =
         error instanceof InstallError
           ? error.advice
-          : ["If this happens again, check the disk and the stick."];
+          : [`If this happens again, check the disk${server === undefined ? " and the stick" : ""}.`];
       for (const line of advice) this.#screen.show(line);
       if (task !== "repair" && !this.#diskChanged) this.#screen.show("No disk was changed.");
       return "stopped";
@@ -107,25 +130,41 @@ class Attempt {
 
   async #repair(medium: Medium): Promise<Outcome> {
     const { config } = await readSettings(medium);
-    const disks = await this.#inspectDisks(medium);
+    const disks = await this.#inspectDisks();
     for (const line of hiddenDiskAdvice(await readFirmware(this.#options.sysDirectory)))
       this.#screen.show(line);
     await repairNode(this.#screen, disks, config, this.#options.workDirectory);
     return "finished";
   }
 
-  async #install(medium: Medium): Promise<Outcome> {
-    const { mediumDirectory, workDirectory, sysDirectory, task, bootLoader } = this.#options;
+  async #installFromNode(server: string): Promise<Outcome> {
+    const screen = this.#screen;
+    const configText = await fetchSettings(server);
+    const packages = await fetchPackageList(server);
+    const found = await this.#survey({});
+    const choice = chooseDiskForNetworkBoot(found.disks, this.#options.task === "reinstall", found.firmware);
+    if (choice.action === "stop") throw new InstallError(choice.problem, choice.advice);
+    if (choice.action === "keep") {
+      throw new InstallError(
+        `Cluster-OS is already installed on ${choice.disk.path}, but the firmware did not start it.`,
+        "Put that disk first in the boot order, or try the other boot mode, UEFI or legacy.",
+        "To replace it, restart and press i at the network boot prompt.",
+      );
+    }
+    return this.#install(choice, found, {
+      configText,
+      complete: (root) => installPackages(root, server, packages, screen),
+      nextStep: "It will show the command that approves it. Run that on a control-plane node.",
+    });
+  }
+
+  async #installFromMedium(medium: Medium): Promise<Outcome> {
     const screen = this.#screen;
     let settings = await readSettings(medium);
     const rule = settings.config.install ?? {};
 
-    const disks = await this.#inspectDisks(medium);
-    // Listing the disks has waited for their drivers, which count the hidden ones.
-    const firmware = await readFirmware(sysDirectory);
-    for (const disk of disks) screen.show(`Disk ${diskLine(disk, rule, firmware.mode)}.`);
-    for (const line of hiddenDiskAdvice(firmware)) screen.show(line);
-    const choice = chooseDisk(disks, rule, task === "reinstall", firmware.mode);
+    const found = await this.#survey(rule);
+    const choice = chooseDisk(found.disks, rule, this.#options.task === "reinstall", found.firmware.mode);
     if (choice.action === "stop") throw new InstallError(choice.problem, choice.advice);
     if (choice.action === "keep") {
       screen.show(
@@ -148,8 +187,31 @@ class Attempt {
       );
     }
 
+    return this.#install(choice, found, {
+      configText: settings.text,
+      complete: (root, payload) => keepLiveFiles(root, payload, screen),
+      nextStep: "Once it has restarted, you can move the stick to the next PC.",
+    });
+  }
+
+  async #survey(rule: DiskRule): Promise<Survey> {
+    const disks = await this.#inspectDisks();
+    // Listing the disks has waited for their drivers, which count the hidden ones.
+    const firmware = await readFirmware(this.#options.sysDirectory);
+    for (const disk of disks) this.#screen.show(`Disk ${diskLine(disk, rule, firmware.mode)}.`);
+    for (const line of hiddenDiskAdvice(firmware)) this.#screen.show(line);
+    return { disks, firmware };
+  }
+
+  async #install(choice: Offer, { disks, firmware }: Survey, source: Source): Promise<Outcome> {
+    const { mediumDirectory, workDirectory, server, bootLoader } = this.#options;
+    const screen = this.#screen;
     const disk = await this.#confirm(choice, firmware);
-    const payload = await verifyPayload(mediumDirectory, progressLines(screen, "Verifying the system image"));
+    const payload = await verifyPayload(
+      mediumDirectory,
+      progressLines(screen, "Verifying the system image"),
+      server,
+    );
     const layout = planLayout(disk.bytes);
     if (payload.unpackedBytes + 2 * GIB > layout.root.bytes) {
       throw new InstallError(
@@ -158,18 +220,21 @@ class Attempt {
       );
     }
     // A prompt can wait for days, and another disk can take the same device name in that time.
-    if (!(await this.#inspectDisks(medium)).some((current) => isDeepStrictEqual(current, disk))) {
+    if (!(await this.#inspectDisks()).some((current) => isDeepStrictEqual(current, disk))) {
       throw new InstallError(`${disk.path} changed after it was chosen.`, "Check its cables and try again.");
     }
 
-    screen.show(`Installing on ${describeDisk(disk)}. Do not remove the stick.`);
+    screen.show(
+      `Installing on ${describeDisk(disk)}.${server === undefined ? " Do not remove the stick." : ""}`,
+    );
     await this.#saveLog();
     this.#diskChanged = true;
     await writeSystem({
       disk,
       layout,
       payload,
-      configText: settings.text,
+      configText: source.configText,
+      complete: (root) => source.complete(root, payload),
       workDirectory,
       bootLoader,
       mode: firmware.mode,
@@ -178,15 +243,12 @@ class Attempt {
     const advice =
       firmware.mode === "uefi" ? await this.#register(disk, layout) : bootAdvice(disk, disks, firmware);
     screen.show("Installation complete. This PC now restarts and becomes a node.");
-    screen.show("Once it has restarted, you can move the stick to the next PC.");
+    screen.show(source.nextStep);
     for (const line of advice) screen.show(line);
     return advice.length > 0 ? "finished-with-advice" : "finished";
   }
 
-  async #confirm(
-    choice: Exclude<Choice, { action: "keep" | "stop" }>,
-    firmware: Firmware,
-  ): Promise<InspectedDisk> {
+  async #confirm(choice: Offer, firmware: Firmware): Promise<InspectedDisk> {
     if (choice.action === "ask") return askToErase(this.#screen, choice.disks);
     const { action, disk, others } = choice;
     const isOnlyOption = action === "install" && others.length === 0 && firmware.hiddenNvmeDisks === 0;
@@ -201,15 +263,15 @@ class Attempt {
     } catch (error) {
       return [
         `Warning: no firmware boot entry was added (${messageOf(error)}).`,
-        "If this PC does not start without the stick, choose its disk in the firmware's boot menu.",
+        "If this PC does not start by itself, choose its disk in the firmware's boot menu.",
       ];
     }
   }
 
-  async #inspectDisks(medium: Medium): Promise<InspectedDisk[]> {
+  async #inspectDisks(): Promise<InspectedDisk[]> {
     const disks: InspectedDisk[] = [];
     for (const disk of await listDisks(this.#options.devices)) {
-      const contents = medium.devices.includes(disk.path)
+      const contents = this.#medium?.devices.includes(disk.path)
         ? ({ kind: "installer" } as const)
         : await inspectDisk(disk);
       disks.push({ ...disk, contents });

@@ -1,4 +1,4 @@
-/** cluster-os-install: installs Cluster-OS from the stick or the ISO that this host was started from. */
+/** cluster-os-install: installs Cluster-OS from the stick, the ISO or the node that this host was started from. */
 import { readFile, writeFile } from "node:fs/promises";
 import { tryRun } from "@cluster-os/disks";
 import { grub } from "./drivers/boot-loader.ts";
@@ -22,6 +22,7 @@ const next = await runInstaller({
   task:
     (["repair", "reinstall"] as const).find((task) => kernelArguments.includes(`cluster-os.${task}`)) ??
     "install",
+  server: kernelArguments.map((word) => /^cluster-os\.server=(.+)/.exec(word)?.[1]).find(Boolean),
   screen,
   bootLoader: grub,
 });

@@ -23,6 +23,8 @@ export interface Loop {
 
 export interface RunOptions {
   readonly task?: InstallerOptions["task"];
+  /** The node that the host was started from. */
+  readonly server?: string;
   /** Default: uefi. */
   readonly mode?: BootMode;
   readonly hiddenNvmeDisks?: number;
@@ -86,6 +88,11 @@ export class Bench {
     return iso;
   }
 
+  /** Adds the files that a network boot downloads before the installer starts. */
+  download(): void {
+    writeTree(this.medium, liveFiles());
+  }
+
   /** Adds a disk with one file system that holds a file. */
   dataDisk(bytes: number, id?: string): Loop {
     const disk = this.disk(bytes, id === undefined ? {} : { id });
@@ -123,6 +130,7 @@ export class Bench {
       devices: { only: [first, ...others], idDirectory: this.idDirectory },
       sysDirectory: this.#sysfs(options),
       task,
+      server: options.server,
       // The small test system has no GRUB.
       bootLoader: bootLoader ?? { install: async () => undefined, register: async () => undefined },
       screen: {

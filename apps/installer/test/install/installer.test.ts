@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { parseConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
-import { Bench, BUILD_TIME, fingerprint, GB, KEY, sh, writeAt, type Loop } from "./bench.ts";
+import { Bench, BUILD_TIME, fingerprint, GB, KEY, liveFiles, sh, writeAt, type Loop } from "./bench.ts";
 
 const SETTINGS = `joinKey: ${KEY}\n`;
 
@@ -66,6 +66,11 @@ describe("the installer on loop devices", function () {
         expect(stat("lib/tool")).to.include({ uid: 12, gid: 34, mode: 0o104750 });
         expect(stat("usr/lib/clock-epoch").mtimeMs).to.equal(BUILD_TIME * 1000);
         expect(fs.readdirSync(join(root, "boot")).sort()).to.deep.equal(["cluster-os-installed", "vmlinuz"]);
+        for (const [path, content] of Object.entries(liveFiles())) {
+          const kept = join("var/lib/cluster-os-installer", path);
+          expect(fs.readFileSync(join(root, kept)).equals(Buffer.from(content)), path).to.equal(true);
+          expect(stat(kept).mode & 0o777).to.equal(0o644);
+        }
       });
     });
   }

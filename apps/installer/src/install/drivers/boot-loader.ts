@@ -1,7 +1,8 @@
 import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { partitionPath, partitionsOf, run, withCleanUp, type Disk, type Layout } from "@cluster-os/disks";
+import { partitionPath, partitionsOf, run, type Disk, type Layout } from "@cluster-os/disks";
 import { InstallError } from "../error.ts";
+import { withChroot } from "./chroot.ts";
 
 export interface BootTarget {
   readonly disk: Disk;
@@ -25,7 +26,7 @@ const EFI_DIRECTORY = "debian";
 /** GRUB for both BIOS and UEFI with Secure Boot, from the packages of the installed system. */
 export const grub: BootLoader = {
   install: (target) =>
-    withChroot(target, async () => {
+    withDisk(target, async () => {
       const { disk, root, rootUuid } = target;
       await mkdir(join(root, "boot/grub"), { recursive: true });
       // The menu comes first, so that a loader is never on the disk without it.
@@ -73,41 +74,15 @@ export function ownEntries(listing: string): string[] {
   return [...entries].map(([, number = ""]) => number);
 }
 
-/** The chroot gets its own /dev with only the target disk, so GRUB probes no other disk and does not wait for udev. */
-async function withChroot(
-  { disk, layout, root, rootUuid }: BootTarget,
-  work: () => Promise<void>,
-): Promise<void> {
-  const mounted: string[] = [];
-  const mount = async (type: string, source: string, directory: string): Promise<void> => {
-    await mkdir(join(root, directory), { recursive: true });
-    await run("mount", ["-t", type, source, join(root, directory)]);
-    mounted.unshift(join(root, directory));
-  };
-  await withCleanUp(
-    async () => {
-      await mount("vfat", partitionPath(disk.path, layout.esp), "boot/efi");
-      await mount("proc", "proc", "proc");
-      await mount("sysfs", "sysfs", "sys");
-      await mount("tmpfs", "tmpfs", "dev");
-      const partitions = partitionsOf(layout).map((partition) => partitionPath(disk.path, partition));
-      await run("cp", [
-        "--archive",
-        "/dev/null",
-        "/dev/zero",
-        "/dev/urandom",
-        disk.path,
-        ...partitions,
-        join(root, "dev"),
-      ]);
-      await symlink("/proc/self/fd", join(root, "dev/fd"));
-      // update-grub names the root file system by UUID only if this link exists.
-      await mkdir(join(root, "dev/disk/by-uuid"), { recursive: true });
-      await symlink(partitionPath(disk.path, layout.root), join(root, "dev/disk/by-uuid", rootUuid));
-      await work();
-    },
-    async () => {
-      if (mounted.length > 0) await run("umount", mounted);
-    },
-  );
+/** /dev has only the target disk, so GRUB probes no other disk and does not wait for udev. */
+function withDisk({ disk, layout, root, rootUuid }: BootTarget, work: () => Promise<void>): Promise<void> {
+  return withChroot(root, async (mount) => {
+    await mount("vfat", partitionPath(disk.path, layout.esp), "boot/efi");
+    const partitions = partitionsOf(layout).map((partition) => partitionPath(disk.path, partition));
+    await run("cp", ["--archive", disk.path, ...partitions, join(root, "dev")]);
+    // update-grub names the root file system by UUID only if this link exists.
+    await mkdir(join(root, "dev/disk/by-uuid"), { recursive: true });
+    await symlink(partitionPath(disk.path, layout.root), join(root, "dev/disk/by-uuid", rootUuid));
+    await work();
+  });
 }

@@ -122,7 +122,7 @@ async function openUnused(disk: Disk): Promise<FileHandle> {
     return await open(disk.path, constants.O_RDWR | constants.O_EXCL);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EBUSY") throw error;
-    throw new InstallError(`${disk.path} is in use.`, "Restart from the stick and try again.");
+    throw new InstallError(`${disk.path} is in use.`, "Restart the installer and try again.");
   }
 }
 

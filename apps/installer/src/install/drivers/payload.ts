@@ -16,16 +16,28 @@ const Manifest = z.object({
 /** The verified squashfs of the system. */
 export interface Payload {
   readonly path: string;
+  readonly bytes: number;
   readonly unpackedBytes: number;
   readonly builtAt: Date;
 }
 
 type Progress = (fraction: number) => void;
 
-export async function verifyPayload(mediumDirectory: string, progress: Progress): Promise<Payload> {
+/** `server` is where a network boot has downloaded the image from. */
+export async function verifyPayload(
+  mediumDirectory: string,
+  progress: Progress,
+  server?: string,
+): Promise<Payload> {
   try {
     return await verify(join(mediumDirectory, "live"), progress);
   } catch (error) {
+    if (server !== undefined) {
+      throw new InstallError(
+        `the system image from ${server} is damaged: ${messageOf(error)}.`,
+        "Restart this PC to download it again. If that fails too, test its memory, or install from the stick.",
+      );
+    }
     throw new InstallError(
       `the system image on the stick is damaged: ${messageOf(error)}.`,
       "Save a copy of cluster-os.yaml, which holds your join key. Then download the image again, write it to a stick,",
@@ -51,7 +63,12 @@ async function verify(directory: string, progress: Progress): Promise<Payload> {
   }
   if (first === undefined || hash.digest("hex") !== manifest.sha256) throw new Error("its checksum is wrong");
   // The squashfs superblock has the creation time at byte 8.
-  return { path, unpackedBytes: manifest.unpackedBytes, builtAt: new Date(first.readUInt32LE(8) * 1000) };
+  return {
+    path,
+    bytes: size,
+    unpackedBytes: manifest.unpackedBytes,
+    builtAt: new Date(first.readUInt32LE(8) * 1000),
+  };
 }
 
 async function readManifest(path: string): Promise<z.infer<typeof Manifest>> {

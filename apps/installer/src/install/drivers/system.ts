@@ -36,6 +36,8 @@ export interface Installation {
   readonly bootLoader: BootLoader;
   readonly mode: BootMode;
   readonly screen: Screen;
+  /** Adds files or packages to the unpacked system, before it can boot. */
+  readonly complete: (root: string) => Promise<void>;
 }
 
 /** Writes the system to the disk. The order of the steps makes a power cut at any point recoverable. */
@@ -71,6 +73,7 @@ export async function writeSystem(installation: Installation): Promise<void> {
       await writeFileAtomic(join(root, "etc/fstab"), fstab(rootUuid, espUuid), { mode: 0o644 });
       await writeFileAtomic(join(root, CONFIG_FILE_PATH), configText, { mode: 0o600 });
       await setClockFloor(root, payload.builtAt);
+      await installation.complete(root);
       screen.show("Writing everything to the disk");
       await flush();
       await removeClaim(disk);
