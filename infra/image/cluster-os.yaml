@@ -43,9 +43,17 @@ wifi:
 #    gateway: 192.168.1.1
 #    nameServers: [192.168.1.1]
 
+# --- VLAN: only if the PCs' switch ports carry a tagged VLAN ---
+#vlan: 20
+
+# --- Routes: for networks behind another router ---
+#staticRoutes:
+#  - to: 10.20.0.0/16
+#    gateway: 192.168.1.254
+
 # --- Join key: PCs with the same key form one cluster ---
-# The first installation creates a key and writes it here. From then on this
-# stick is a password: anyone who has it can add a machine to your cluster.
+# The first installation generates a key and writes it here. After that, keep
+# the stick safe: anyone who has it can add a node to your cluster.
 # To add PCs to an existing cluster, copy its joinKey line here instead.
 
 # --- Cluster size ---

@@ -2,8 +2,9 @@ import { isMap, isScalar, LineCounter, parseDocument, type Document } from "yaml
 import { ClusterConfigFile, CONFIG_FILE_PATH } from "./schema/config-file.ts";
 import { MAX_CONFIG_FILE_BYTES, withoutPadding } from "./encoding.ts";
 import { ConfigFileError, type ConfigProblem } from "./error.ts";
-import { describeIssue, valueAt, type Path } from "./messages.ts";
+import { describeIssue, fieldName, valueAt, type Path } from "./messages.ts";
 import { repair } from "./repair.ts";
+import { routeConflicts } from "./schema/static-routes.ts";
 import { describeSyntaxError, foreignContent } from "./syntax.ts";
 import { unwrapKeys } from "./unwrap-keys.ts";
 import { REJECTED, ValueReader } from "./values.ts";
@@ -98,6 +99,9 @@ function validate(values: unknown, lineOf: (path: Path) => number | undefined): 
       .filter(({ path }) => valueAt(values, path) !== REJECTED)
       .map((issue) => problemAt(issue.path, describeIssue(issue, values))),
     ...aliasConflicts(values).map((message) => problemAt(["patience"], message)),
+    ...routeConflicts(parsed.data ?? {}).map(({ path, message }) =>
+      problemAt(path, `${fieldName(path)} ${message}`),
+    ),
   ];
   return parsed.success && problems.length === 0 ? { config: resolveAliases(parsed.data) } : { problems };
 }

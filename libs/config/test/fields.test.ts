@@ -150,6 +150,67 @@ describe("staticAddresses in the config file", () => {
   });
 });
 
+describe("vlan in the config file", () => {
+  for (const [written, vlan] of [
+    ["1", 1],
+    ["4094", 4094],
+    ["'20'", 20],
+    ["020", 20],
+  ] as const)
+    it(`reads ${written}`, () => expect(read(`vlan: ${written}`)).to.deep.equal({ vlan }));
+
+  for (const written of ["0", "4095", "-1", "2.5", "vlan20", "[20, 30]", "20, 30", ""]) {
+    it(`rejects "${written}"`, () =>
+      expect(problemsOf(`vlan: ${written}`)).to.match(/^1: vlan .*; write a VLAN ID from 1 to 4094/));
+  }
+});
+
+describe("staticRoutes in the config file", () => {
+  const file = (entry: string, rest = "") =>
+    `staticRoutes:\n  - { to: 10.20.0.0/16, gateway: 192.168.1.254 }\n  - { ${entry} }\n${rest}`;
+  const PLAN = "addressPlan: { mesh: 172.20.0.0/16, services: 172.21.0.0/16, pods: 100.64.0.0/12 }";
+  const via = "gateway: 192.168.1.1";
+
+  for (const [entry, problem, rest] of [
+    [`to: 10.30.0.0, ${via}`, "to of staticRoutes entry 2 needs a prefix length"],
+    [`to: 10.30.0.0/33, ${via}`, "needs a prefix length"],
+    [`to: 10.30.0.1/16, ${via}`, "has host bits set"],
+    [`to: fd00::/64, ${via}`, "is not an IPv4 network"],
+    [`to: 0.0.0.0/0, ${via}`, "is the default route"],
+    [`to: 224.0.0.0/4, ${via}`, "overlaps a reserved range"],
+    [`to: 10.20.0.0/16, ${via}`, "is the same as in entry 1"],
+    [`to: 10.0.0.0/8, ${via}`, "overlaps the cluster's default mesh network, 10.86.0.0/16"],
+    [`to: 10.113.0.0/24, ${via}`, "default pods network"],
+    [`to: 172.21.3.0/24, ${via}`, "overlaps addressPlan.services", PLAN],
+    ["to: 10.30.0.0/16", "gateway of staticRoutes entry 2 is missing"],
+    ["to: 10.30.0.0/16, gateway: 192.168.1.1/24", "is not an IPv4 address"],
+    ["to: 10.30.0.0/16, gateway: 127.0.0.1", "is in a reserved range"],
+    [
+      "to: 10.30.0.0/16, gateway: 192.168.2.1",
+      "is outside the subnets",
+      "staticAddresses: [{ address: 192.168.1.5/24 }]",
+    ],
+  ] as const) {
+    it(`rejects ${entry}`, () => {
+      expect(problemsOf(file(entry, rest)))
+        .to.match(/^3: .*$/)
+        .and.contain(problem);
+    });
+  }
+
+  it("accepts the default ranges if addressPlan has others", () => {
+    expect(read(file(`to: 10.0.0.0/8, ${via}`, PLAN)).staticRoutes?.[1]).to.deep.equal({
+      to: "10.0.0.0/8",
+      gateway: "192.168.1.1",
+    });
+  });
+
+  it("accepts any gateway while some NIC may use DHCP", () => {
+    const addresses = "staticAddresses: [{ mac: 02:00:00:00:00:01, address: 172.16.0.5/24 }]";
+    expect(read(file(`to: 10.30.0.7/32, ${via}`, addresses)).staticRoutes).to.have.length(2);
+  });
+});
+
 describe("install and controlPlane in the config file", () => {
   it("keeps a serial number that looks like a number", () => {
     expect(read("install: { erase: Always, disk: 0012e4 }\ncontrolPlane: never")).to.deep.equal({

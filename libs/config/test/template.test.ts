@@ -17,7 +17,16 @@ describe("the config file template", () => {
         text.replace(example, example.replaceAll(/^#/gm, replacement));
       for (const example of examples) expect(read(uncomment(TEMPLATE, example))).not.to.deep.equal(DEFAULTS);
       const all = read(examples.reduce(uncomment, TEMPLATE).replace(/ -$/m, ` -${ED25519}`));
-      expect(all).to.have.keys("sshKeys", "users", "wifi", "install", "staticAddresses", "expect");
+      expect(all).to.have.keys(
+        "sshKeys",
+        "users",
+        "wifi",
+        "install",
+        "staticAddresses",
+        "vlan",
+        "staticRoutes",
+        "expect",
+      );
       expect(all).to.deep.include({ sshKeys: [ED25519], install: { erase: "ask" } });
     });
   }

@@ -4,12 +4,16 @@ import { field, metaOf, subfieldsOf, type FieldMeta } from "./field.ts";
 import { ConfigInstall } from "./install.ts";
 import { ConfigSshKeys } from "./ssh-keys.ts";
 import { ConfigStaticAddresses } from "./static-addresses.ts";
+import { ConfigStaticRoutes } from "./static-routes.ts";
 import { ConfigUsers } from "./users.ts";
 import { ConfigWifi } from "./wifi.ts";
 import { isOpenPort, MAX_OPEN_PORTS } from "./open-port.ts";
 
 /** The path of the config file on a node. */
 export const CONFIG_FILE_PATH = "/etc/cluster-os/cluster-os.yaml";
+
+/** A message for the administrator. It exists while the config file has network settings that cluster-os-setup has undone. */
+export const UNDONE_NETWORK_PATH = "/var/lib/cluster-os-image/network-undone.txt";
 
 /** Appended to the description of each field in `SEEDING_FIELDS` of libs/api. */
 const SEEDS = "Seeds the ClusterConfiguration and is ignored once that resource exists.";
@@ -41,6 +45,12 @@ export const ClusterConfigFile = z.strictObject({
     "The number of nodes that found the cluster. They wait for each other, and more nodes can join later. If unset, " +
       "the nodes found a cluster once no new node has appeared for 10 seconds, or after 60 seconds if a node is alone.",
     "a whole number from 1 to 4096, for example 3",
+  ),
+  clusterId: field(
+    z.string().regex(/^[0-9a-f]{32}$/),
+    "The only cluster that this node may join. With it, the node never founds a cluster, and if the file has no " +
+      "`sshKeys`, the node copies root's keys from the control-plane nodes once. Network boot sets it.",
+    "the 32 hexadecimal digits of clusterId in `cluster-os status -o json`",
   ),
   admission: field(
     z.enum(["open", "approve"]),
@@ -170,6 +180,17 @@ export const ClusterConfigFile = z.strictObject({
     ConfigStaticAddresses,
     `Fixed addresses to use instead of DHCP. One file can serve many nodes, so each entry names a network card. ${IMAGE_ONLY}`,
     "a list of at most 256 entries, each with mac and address",
+  ),
+  vlan: field(
+    z.int().min(1).max(4094),
+    "The ID of the tagged VLAN (IEEE 802.1Q) that all wired network cards use. DHCP and `staticAddresses` then apply " +
+      `to the VLAN, and untagged traffic is not used. WiFi is never tagged. ${IMAGE_ONLY}`,
+    "a VLAN ID from 1 to 4094, for example 20, or remove the line for an untagged network",
+  ),
+  staticRoutes: field(
+    ConfigStaticRoutes,
+    `Routes to networks that the default gateway does not lead to. ${IMAGE_ONLY}`,
+    "a list of at most 64 entries, each with to and gateway",
   ),
   install: field(
     ConfigInstall,
