@@ -56,6 +56,7 @@ describe("programs that cluster-os-image calls by name", () => {
     e2fsprogs: ["debugfs", "mkfs.ext4"],
     efibootmgr: ["efibootmgr"],
     fdisk: ["sfdisk"],
+    iproute2: ["ip"],
     kbd: ["setlogcons"],
     mount: ["mount", "umount"],
     "openssh-server": ["ssh-keygen"],

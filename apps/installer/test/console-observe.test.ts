@@ -1,5 +1,6 @@
 import { utimesSync } from "node:fs";
 import { STORAGE_AGENT_PATH, STORAGE_DESIRED_PATH, STORAGE_REPORT_PATH } from "@cluster-os/api";
+import { UNDONE_NETWORK_PATH } from "@cluster-os/config";
 import { expect } from "chai";
 import { Observer } from "../src/console/observe.ts";
 import { renderScreen } from "../src/console/render.ts";
@@ -34,6 +35,18 @@ describe("console: a booting node", function () {
     expect(await problemsAt(40)).to.equal("");
     expect(await problemsAt(55)).to.equal("");
     expect(await problemsAt(61)).to.include("No network cable");
+  });
+
+  it("shows a NIC's VLAN interface in its place", async () => {
+    for (const name of ["device", "upper_vlan20-000001"]) tree.write(`sys/class/net/test0/${name}`, "");
+    for (const name of ["test0", "vlan20-000001"])
+      for (const entry of ["type", "carrier"]) tree.write(`sys/class/net/${name}/${entry}`, "1");
+    expect(await problemsAt(500)).to.match(/^vlan20-000001 is connected, but no DHCP server/);
+  });
+
+  it("shows an undone network change while bootstrap is stopped", async () => {
+    tree.write(UNDONE_NETWORK_PATH, "the change of vlan was undone\n");
+    expect(reportOf(await observer.observe()).problems).to.include("the change of vlan was undone");
   });
 
   it("misses a NIC only after drivers have had time to load", async () => {

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { applyConfigFile } from "../src/setup/apply.ts";
 import { renderIwdNetwork } from "../src/setup/iwd.ts";
-import { renderNetworkFiles } from "../src/setup/networkd.ts";
 import { CONFIG, KEY, NodeTree } from "./node-tree.ts";
+import { idleHost } from "./setup-host.ts";
 
 const AUTHORIZED_KEYS = "root/.ssh/authorized_keys";
 const FULL = {
@@ -41,30 +41,6 @@ describe("setup: iwd's network file", () => {
   }
 });
 
-describe("setup: static addresses", () => {
-  const mac = "aa:bb:cc:dd:ee:ff";
-
-  it("match a named NIC first, whether it is wired or wireless", () => {
-    const files = renderNetworkFiles([
-      { address: "10.0.0.9/24" },
-      { mac, address: "10.0.0.2/24", gateway: "10.0.0.1", nameServers: ["10.0.0.53"] },
-    ]);
-    const [wifi = "", wired = "", other = ""] = [...files.keys()].sort().map((name) => files.get(name));
-    expect(wired.split("\n")).to.include.members([
-      "Type=ether",
-      `MACAddress=${mac}`,
-      "DHCP=no",
-      "LinkLocalAddressing=ipv6",
-      "Address=10.0.0.2/24",
-      "Gateway=10.0.0.1",
-      "DNS=10.0.0.53",
-      "Metric=100",
-    ]);
-    expect(wifi.split("\n")).to.include.members(["Type=wlan", `MACAddress=${mac}`, "Metric=600"]);
-    expect(other).to.include("Address=10.0.0.9/24").and.include("Kind=!*").and.not.include("MACAddress");
-  });
-});
-
 describe("setup: applying the config file", () => {
   let tree: NodeTree;
   beforeEach(() => void (tree = new NodeTree()));
@@ -78,7 +54,7 @@ describe("setup: applying the config file", () => {
       reloaded.push(unit);
       onReload();
     };
-    await applyConfigFile({ root: tree.root, reload, log: () => undefined });
+    await applyConfigFile({ ...idleHost(tree.root), reload });
     return reloaded;
   }
 

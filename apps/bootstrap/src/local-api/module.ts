@@ -1,5 +1,7 @@
 import type { NodeStatus } from "@cluster-os/api";
+import { UNDONE_NETWORK_PATH } from "@cluster-os/config";
 import { readHostNetworks } from "@cluster-os/mesh/drivers";
+import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { DepartureModule } from "../departure/module.ts";
 import type { FirewallModule } from "../firewall/module.ts";
 import { underlayAddresses } from "../host/inventory.ts";
@@ -62,6 +64,7 @@ async function nodeStatus(context: ModuleContext, modules: Dependencies): Promis
   const { protocol, view, version, config, timeouts, steps, clock } = context;
   const { mesh, firewall, time, controlPlane, kubernetes, images, departure } = modules;
   const device: MeshObservation = mesh.mtu() === undefined ? {} : await observeMesh(context.mesh);
+  const undoneNetwork = await readFileIfExists(UNDONE_NETWORK_PATH).catch(() => undefined);
   return nodeReport({
     protocol: protocol.status,
     view,
@@ -84,6 +87,7 @@ async function nodeStatus(context: ModuleContext, modules: Dependencies): Promis
     settingsProblem: context.clusterSettings.problem,
     pathProblem: mesh.pathProblem(),
     imageProblems: images.problems,
+    undoneNetwork: undoneNetwork?.toString("utf8").trim(),
     addressPlanProblems: addressPlanProblems({
       plan: view.addressPlan,
       configured: config.addressPlan,

@@ -185,6 +185,8 @@ export interface NodeReportInput {
   readonly settingsProblem: string | undefined;
   /** A path MTU problem in the mesh, if there is one. */
   readonly pathProblem: string | undefined;
+  /** cluster-os-setup's message about network settings that it has undone, if there are any. */
+  readonly undoneNetwork?: string | undefined;
   readonly addressPlanProblems: readonly Problem[];
   readonly imageProblems?: readonly Problem[];
   /** The timeout scale. */
@@ -284,6 +286,7 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
       ...(input.imageProblems ?? []),
       ...(input.kubernetes?.isEtcdFull ? [ETCD_PROBLEM] : []),
       ...(input.pathProblem === undefined ? [] : [{ kind: "path-too-narrow", message: input.pathProblem }]),
+      ...(input.undoneNetwork ? [{ kind: "network-change-undone", message: input.undoneNetwork }] : []),
       ...input.addressPlanProblems,
       ...versionProblems(
         input.version,

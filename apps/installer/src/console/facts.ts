@@ -5,6 +5,7 @@ import type { Timeouts } from "@cluster-os/std";
 
 /** A physical network interface. */
 export interface Nic {
+  /** On a VLAN, the name and the addresses are those of the VLAN's interface. */
   readonly name: string;
   readonly mac: string;
   readonly isWifi: boolean;
@@ -34,6 +35,8 @@ export interface Facts {
   readonly nics: readonly Nic[];
   /** Whether the boot is so recent that a NIC, a link or an address may still be on its way. */
   readonly isNetworkStarting: boolean;
+  /** The message about network settings that were undone, if there are any. */
+  readonly undoneNetwork?: string | undefined;
   readonly wifi?: { readonly ssid: string; readonly failure?: WifiFailure };
   /** The condition Ready of the node's ClusterNode. */
   readonly clusterNode?: Readiness;
@@ -41,7 +44,8 @@ export interface Facts {
   readonly sharedHome?: Readiness;
   /** Absent unless the node has NVIDIA cards and none has a driver. */
   readonly gpuAdvice?: string | undefined;
-  readonly hasJoinKey: boolean;
+  /** Whether the config file names the only cluster to join. Such a node creates none. */
+  readonly isJoinOnly: boolean;
   readonly configProblems: readonly ConfigProblem[];
   /** Whether tty2 offers a root shell without a password. */
   readonly isRescueShellOpen: boolean;

@@ -13,6 +13,7 @@ import {
 import {
   CONFIG_FILE_PATH,
   ConfigFileError,
+  UNDONE_NETWORK_PATH,
   type ClusterConfigFile,
   type ConfigProblem,
 } from "@cluster-os/config";
@@ -20,6 +21,7 @@ import { LocalApiClient, LocalApiError } from "@cluster-os/api/drivers";
 import { describeError, Timeouts } from "@cluster-os/std";
 import { readFileIfExists, systemClock } from "@cluster-os/std/drivers";
 import { parseInstalledConfig } from "../setup/config.ts";
+import { VLAN_NAME } from "../setup/networkd.ts";
 import type { Bootstrap, Nic, Facts, WifiFailure } from "./facts.ts";
 import { adviseOnGpus, PCI_DEVICES } from "./gpus.ts";
 import { isNetworkStarting, wifiFailureOf } from "./network.ts";
@@ -67,11 +69,12 @@ export class Observer {
       bootstrap: await this.#bootstrap(timeouts),
       nics,
       isNetworkStarting: this.#isNetworkStarting(nics, timeouts),
+      undoneNetwork: this.#read(UNDONE_NETWORK_PATH) || undefined,
       ...(wifi && { wifi: { ssid: wifi.ssid, ...(isOffline && { failure: await this.#wifiFailure() }) } }),
       clusterNode: readClusterNode(files),
       ...(sharedHome && { sharedHome }),
       gpuAdvice: adviseOnGpus(files, this.#list(PCI_DEVICES)),
-      hasJoinKey: this.#config.joinKey !== undefined,
+      isJoinOnly: this.#config.clusterId !== undefined,
       configProblems: this.#configProblems,
       isRescueShellOpen: await this.#rescueShell.isOpen(),
       ...this.#jupyter(),
@@ -119,18 +122,20 @@ export class Observer {
 
   #nics(): readonly Nic[] {
     const addresses = networkInterfaces();
-    return this.#list("sys/class/net").flatMap((name) => {
+    const names = this.#list("sys/class/net");
+    return names.flatMap((name) => {
       const directory = `sys/class/net/${name}`;
       const has = (entry: string): boolean => existsSync(join(this.#root, directory, entry));
       if (!has("device") || this.#read(`${directory}/type`) !== ARPHRD_ETHER) return [];
+      const used = names.find((other) => VLAN_NAME.test(other) && has(`upper_${other}`)) ?? name;
       return {
-        name,
+        name: used,
         mac: this.#read(`${directory}/address`),
         isWifi: has("phy80211"),
         // A WiFi NIC has a carrier, but is dormant, until the access point has accepted the key.
         hasLink:
           this.#read(`${directory}/carrier`) === "1" && this.#read(`${directory}/operstate`) !== "dormant",
-        addresses: (addresses[name] ?? []).map(({ address }) => address),
+        addresses: (addresses[used] ?? []).map(({ address }) => address),
       };
     });
   }

@@ -115,7 +115,7 @@ function membersOf({ clusterId, members: { alive, suspect, failed } }: NodeStatu
 }
 
 function waitingFor(facts: Facts): string | undefined {
-  const { bootstrap, configProblems, nics, hasJoinKey } = facts;
+  const { bootstrap, configProblems, nics, isJoinOnly } = facts;
   switch (bootstrap.state) {
     case "left":
       return "`cluster-os join`, because this node has left its cluster.";
@@ -135,7 +135,7 @@ function waitingFor(facts: Facts): string | undefined {
           unlessReady("the shared /home", facts.sharedHome)
         );
       return nics.some(({ hasLink }) => hasLink)
-        ? waitingToJoin(status, hasJoinKey)
+        ? waitingToJoin(status, isJoinOnly)
         : "a network connection.";
     }
   }
@@ -148,13 +148,13 @@ function unlessReady(what: string, readiness: Readiness | undefined): string | u
 
 function waitingToJoin(
   { name, discovery: { stage, candidates, expect } }: NodeStatus,
-  hasJoinKey: boolean,
+  isJoinOnly: boolean,
 ): string {
   if (stage === "pending") return `approval. On a control-plane node, run: cluster-os approve ${name}`;
   if (stage === "applying") return "the cluster that it found to admit this node.";
   if (stage === "founding") return "the initial nodes to agree on the new cluster.";
-  if (!hasJoinKey)
-    return "a cluster to join. Without a joinKey in the config file, this node cannot create one.";
+  if (isJoinOnly)
+    return "the cluster that clusterId in the config file names. This node does not create one.";
   return expect === undefined
     ? `other nodes (${candidates} found, including this one). If no cluster responds, they create a new one.`
     : `other nodes (${candidates} of ${expect} found), because the config file sets expect: ${expect}.`;
@@ -188,6 +188,8 @@ function problemsOf(facts: Facts, status: NodeStatus | undefined): readonly stri
     ...configProblems.map(
       ({ line, message }) => `${CONFIG_FILE_PATH}${line === undefined ? "" : `, line ${line}`}: ${message}`,
     ),
+    // A running bootstrap reports this itself.
+    status === undefined ? facts.undoneNetwork : undefined,
     facts.isNetworkStarting ? undefined : networkProblem(facts),
     exit && `The bootstrap service stopped: ${exit}`,
     ...(status?.problems.map(({ message }) => message) ?? []),

@@ -1,41 +1,42 @@
 /** Writes the network settings and SSH keys of the config file to a node's file system. */
-import { mkdir, readdir, realpath, rm } from "node:fs/promises";
+import { mkdir, realpath, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { CONFIG_FILE_PATH, type ClusterConfigFile, type ConfigWifi } from "@cluster-os/config";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { withConfiguredKeys } from "./authorized-keys.ts";
 import { parseInstalledConfig } from "./config.ts";
+import { listDirectory, STATE_DIRECTORY, type SetupHost } from "./host.ts";
 import { renderIwdMain, renderIwdNetwork } from "./iwd.ts";
-import { NETWORK_FILE_PREFIX, renderNetworkFiles } from "./networkd.ts";
+import { applyNetwork } from "./network.ts";
+import type { ApplyMode } from "./trial.ts";
 
-const STATE = "var/lib/cluster-os-image";
-
-export interface SetupHost {
-  /** The root of the node's file system. */
-  readonly root: string;
-  /** Makes a running service read its files again. Does not start it, and does not wait. */
-  readonly reload: (unit: string) => Promise<unknown>;
-  readonly log: (message: string) => void;
-}
-
-/** Applies the config file. A missing or invalid file changes nothing; an invalid one throws a `ConfigFileError`. */
-export async function applyConfigFile(host: SetupHost): Promise<void> {
+/** Applies the config file. A missing or invalid file changes no setting; an invalid one throws a `ConfigFileError`. */
+export async function applyConfigFile(host: SetupHost, mode: ApplyMode = "normal"): Promise<void> {
   let applied: Buffer | undefined;
   // systemd does not watch the file while this program runs, so a change in the meantime is picked up here.
   for (;;) {
     const bytes = await readFileIfExists(join(host.root, CONFIG_FILE_PATH));
-    if (bytes === undefined || applied?.equals(bytes)) return;
-    await applyConfig(host, parseInstalledConfig(bytes));
+    if (bytes !== undefined && applied?.equals(bytes)) return;
+    let config: ClusterConfigFile | undefined;
+    try {
+      config = bytes && parseInstalledConfig(bytes);
+    } finally {
+      // A trial must continue, and a change be undone, whatever has happened to the file since.
+      if (config === undefined) await applyNetwork(host, undefined, "normal");
+    }
+    if (config === undefined) return;
+    await applyConfig(host, config, applied === undefined ? mode : "normal");
     applied = bytes;
   }
 }
 
 /** A setting that cannot be written does not keep the others from being applied. */
-async function applyConfig({ root, reload, log }: SetupHost, config: ClusterConfigFile): Promise<void> {
+async function applyConfig(host: SetupHost, config: ClusterConfigFile, mode: ApplyMode): Promise<void> {
+  const { root, reload, log } = host;
   const settings = [
     { name: "sshKeys", write: () => writeSshKeys(root, config.sshKeys ?? []) },
-    { name: "staticAddresses", write: () => writeAddresses(root, config), unit: "systemd-networkd.service" },
+    { name: "the network settings", write: () => applyNetwork(host, config, mode) },
     { name: "wifi", write: () => writeWifi(root, config.wifi), unit: "iwd.service" },
   ];
   const failures: string[] = [];
@@ -64,29 +65,16 @@ async function writeSshKeys(root: string, keys: readonly string[]): Promise<bool
   return true;
 }
 
-async function writeAddresses(root: string, { staticAddresses = [] }: ClusterConfigFile): Promise<boolean> {
-  const directory = join(root, "etc/systemd/network");
-  const files = renderNetworkFiles(staticAddresses);
-  const stale = (await list(directory)).filter(
-    (name) => name.startsWith(NETWORK_FILE_PREFIX) && !files.has(name),
-  );
-  let isChanged = stale.length > 0;
-  for (const [name, content] of files)
-    if (await writeFileIfChanged(join(directory, name), content, { mode: 0o644 })) isChanged = true;
-  for (const name of stale) await rm(join(directory, name));
-  return isChanged;
-}
-
 /**
  * iwd adds derived keys to a network's file. A copy of the file as it was written shows whether the setting has changed, and
  * which of iwd's networks came from the config file.
  */
 async function writeWifi(root: string, wifi: ConfigWifi | undefined): Promise<boolean> {
   const networks = join(root, "var/lib/iwd");
-  const copies = join(root, STATE, "wifi");
-  const main = join(root, STATE, "iwd/main.conf");
+  const copies = join(root, STATE_DIRECTORY, "wifi");
+  const main = join(root, STATE_DIRECTORY, "iwd/main.conf");
   const wanted = wifi && renderIwdNetwork(wifi);
-  const stale = (await list(copies)).filter((name) => name !== wanted?.name);
+  const stale = (await listDirectory(copies)).filter((name) => name !== wanted?.name);
   for (const name of stale)
     for (const directory of [networks, copies]) await rm(join(directory, name), { force: true });
   if (wifi === undefined || wanted === undefined) {
@@ -105,13 +93,4 @@ async function writeWifi(root: string, wifi: ConfigWifi | undefined): Promise<bo
   }
   const isMainChanged = await writeFileIfChanged(main, renderIwdMain(wifi), { mode: 0o644 });
   return stale.length > 0 || !isCurrent || isMainChanged;
-}
-
-async function list(directory: string): Promise<string[]> {
-  try {
-    return await readdir(directory);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
-    throw error;
-  }
 }
