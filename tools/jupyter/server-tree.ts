@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { cp, glob, mkdir, readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { execa } from "execa";
-import { HOST } from "../architecture/index.ts";
+import { HOST, IS_CROSS_BUILD } from "../architecture/index.ts";
 import { REPOSITORY } from "../deb/args.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 import { cacheOf, debianRoot, debianRootKey, PLATFORM, PYTHON, runPython, SERVER_TREE } from "./debian.ts";
@@ -13,6 +13,8 @@ const REQUIREMENTS = join(SOURCES, "requirements.txt");
 const INSTALLER = join(import.meta.dirname, "install-wheels.sh");
 const MODULE = "cluster_os_hub";
 const SITE_PACKAGES = `lib/${PYTHON}/site-packages`;
+/** debugpy's portable wheel has this x86-64 library, which attaches to a running process. Notebooks are debugged without it. */
+const X86_ATTACH_LIBRARY = "debugpy/_vendored/pydevd/pydevd_attach_to_process/attach_linux_amd64.so";
 
 export async function environmentKey(): Promise<string> {
   return keyOf(await debianRootKey(), await keyOfFiles(REQUIREMENTS, INSTALLER));
@@ -61,6 +63,7 @@ export async function stageServerTree(root: string, own: string): Promise<void> 
   // Hard links work only within one file system.
   const { failed } = await execa("cp", ["--archive", "--link", source, tree], { reject: false });
   if (failed) await execa("cp", ["--archive", "--remove-destination", source, tree]);
+  if (IS_CROSS_BUILD) await rm(join(tree, SITE_PACKAGES, X86_ATTACH_LIBRARY), { force: true });
   // Writing through a hard link would change the cache.
   await execa("cp", ["--recursive", "--remove-destination", `${own}/.`, tree]);
   const compile = ["-m", "compileall", "-q", "--invalidation-mode=checked-hash", "-s", root, "-p", "/"];
