@@ -47,10 +47,11 @@ describe("programs that the Kubernetes driver calls by name", () => {
 });
 
 describe("programs that cluster-os-image calls by name", () => {
-  /** The Debian package of each program. The first three are essential. */
+  /** The Debian package of each program. The first four are essential. */
   const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
     coreutils: ["chroot", "cp", "sync"],
     dash: ["sh"],
+    dpkg: ["dpkg-deb"],
     "util-linux": ["blkid", "blockdev", "findmnt", "flock", "lsblk", "wipefs"],
     dosfstools: ["mkfs.vfat"],
     e2fsprogs: ["debugfs", "mkfs.ext4"],
@@ -83,7 +84,7 @@ describe("programs that cluster-os-image calls by name", () => {
     ]);
     expect([...called]).to.include.members(["journalctl", "sfdisk", "rfkill", "cluster-os-setup"]);
     const [depends = ""] = await matchesIn(["infra/deb/cluster-os-image/control"], /^Depends: (.*)$/gm);
-    const installed = [...Object.keys(PROGRAMS).slice(0, 3), ...depends.split(/[, ]+/)];
+    const installed = [...Object.keys(PROGRAMS).slice(0, 4), ...depends.split(/[, ]+/)];
     const available = [
       ...(await readdir(join(staticFilesOf("cluster-os-image"), "usr/sbin"))),
       ...installed.flatMap((name) => PROGRAMS[name] ?? []),
