@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import {
+  architectureOf,
+  DEFAULT_ARCHITECTURE,
   durationSeconds,
   MANAGED_BY,
   NAMESPACE,
@@ -37,9 +39,17 @@ import {
   type Store,
 } from "@cluster-os/kube";
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
-import { ConfigurationError, renderConfig, sharingOf, slurmNodeOf, withSubmissions } from "@cluster-os/slurm";
+import {
+  ConfigurationError,
+  renderConfig,
+  sharingOf,
+  slurmNodeOf,
+  withArchitectures,
+  withSubmissions,
+} from "@cluster-os/slurm";
 import { compareText, type Clock, type Logger, type Rng, type Timeouts } from "@cluster-os/std";
 import { reconcileKeys } from "./reconcile-keys.ts";
+import { planArchitectures } from "./plan/architectures.ts";
 import { withServices, type PlannedConfig } from "./plan/config.ts";
 import { planConfinement, type ConfinementPlan } from "./plan/confinement.ts";
 import { planController, type ControllerAction, type ControllerObserved } from "./plan/controller.ts";
@@ -158,15 +168,20 @@ export class SlurmReconciler {
   #nodeInfos({ nodeLabels }: SlurmClusterSpec): readonly NodeInfo[] {
     const { clusterNodes, nodes } = this.#options;
     const environments = this.#options.environments.list();
-    const oldVersions = oldVersionsInUse(
-      clusterNodes.list().map((node) => nodeInfoOf(node, false)),
-      environments,
-    );
+    const reports = clusterNodes.list().map((node) => nodeInfoOf(node, false));
+    const oldVersions = {
+      amd64: oldVersionsInUse(reports, environments, "amd64"),
+      arm64: oldVersionsInUse(reports, environments, "arm64"),
+    };
     return clusterNodes
       .list()
       .map((node) => ({
         ...nodeInfoOf(node, nodes.get(node.metadata.name)?.spec?.unschedulable === true, nodeLabels),
-        environmentProblem: environmentProblemOf(node, environments, oldVersions),
+        environmentProblem: environmentProblemOf(
+          node,
+          environments,
+          oldVersions[architectureOf(node) ?? DEFAULT_ARCHITECTURE],
+        ),
       }))
       .toSorted((one, other) => compareText(one.name, other.name));
   }
@@ -197,7 +212,12 @@ export class SlurmReconciler {
     try {
       const rendered = renderConfig(NAME, written, known, this.#holder, this.#options.timeouts);
       const mode = planSubmissionMode(spec.controller, nodeInfos, this.#holder);
-      planned = withServices(withSubmissions(rendered, mode, this.#options.timeouts), observed, present);
+      const filtered = withSubmissions(rendered, mode, this.#options.timeouts);
+      planned = withServices(
+        withArchitectures(filtered, spec, planArchitectures(known, nodeInfos)),
+        observed,
+        present,
+      );
     } catch (error) {
       if (!(error instanceof ConfigurationError)) throw error;
       return { error: error.message };

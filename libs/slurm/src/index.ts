@@ -2,6 +2,7 @@
  * Renders SLURM's configuration files deterministically from a SlurmCluster and its nodes, and parses the output of SLURM's
  * commands. This package never runs SLURM.
  */
+export { withArchitectures, type ClusterNodes } from "./architectures.ts";
 export { planDrains, type DrainAction } from "./drains.ts";
 export type { DesiredDrain } from "./desired-drain.ts";
 export { CONFINEMENT_DRAIN, confinesJobs } from "./confinement.ts";

@@ -2,6 +2,7 @@ import {
   avoidsControlPlane,
   GPU_FILE,
   wantsRole,
+  type Architecture,
   type ClusterNodeObject,
   type SlurmClusterSpec,
 } from "@cluster-os/api";
@@ -25,6 +26,8 @@ export interface SlurmNode {
   readonly name: string;
   /** From the spec of its ClusterNode. */
   readonly labels: Readonly<Record<string, string>>;
+  /** Absent on a node of an older release. */
+  readonly architecture?: Architecture;
   readonly cpus: number;
   /** `cores` counts those of all sockets. Absent on a node of release 0.1.0. */
   readonly topology?: { readonly sockets: number; readonly cores: number };
@@ -48,6 +51,7 @@ export function slurmNodeOf(node: ClusterNodeObject): SlurmNode | undefined {
   return {
     name: metadata.name,
     labels: spec?.labels ?? {},
+    ...(capabilities.architecture && { architecture: capabilities.architecture }),
     cpus: capabilities.cpu,
     ...(capabilities.cpuTopology && { topology: capabilities.cpuTopology }),
     memoryMib: Math.floor((Number(amount) * (KIB[unit] ?? 0)) / 1024),

@@ -1,4 +1,4 @@
-import type { Partition, SlurmClusterSpec } from "@cluster-os/api";
+import { DEFAULT_ARCHITECTURE, MACHINE_NAMES, type Partition, type SlurmClusterSpec } from "@cluster-os/api";
 import { compareText } from "@cluster-os/std";
 import { selectNodes, type SlurmNode } from "./nodes.ts";
 
@@ -11,7 +11,11 @@ function hasAllNodes({ nodes, nodeLabels }: Partition): boolean {
   return nodes === undefined && nodeLabels === undefined;
 }
 
-/** Returns a node's sorted features: one for each of its partitions that does not simply contain all nodes. */
+export function architectureFeatureOf({ architecture = DEFAULT_ARCHITECTURE }: SlurmNode): string {
+  return MACHINE_NAMES[architecture];
+}
+
+/** Returns a node's sorted features: its architecture, and one for each of its partitions that does not simply contain all nodes. */
 export function featuresOf(
   node: SlurmNode,
   { partitions }: Pick<SlurmClusterSpec, "partitions">,
@@ -19,6 +23,7 @@ export function featuresOf(
   return partitions
     .filter((partition) => !hasAllNodes(partition) && isIn(node, partition))
     .map(featureOf)
+    .concat(architectureFeatureOf(node))
     .toSorted(compareText);
 }
 
@@ -53,13 +58,17 @@ function pooledDefaultTime({ maxTime }: Partition): string | undefined {
   return maxTime === "UNLIMITED" || secondsOf(maxTime) > secondsOf(DEFAULT_TIME) ? DEFAULT_TIME : undefined;
 }
 
-/** Returns the partition lines of slurm.conf, in spec order. The first partition is the default unless one is marked. */
+/** The first partition is the default unless one is marked. */
+export function defaultPartitionOf(partitions: readonly Partition[]): Partition | undefined {
+  return partitions.find((partition) => partition.default) ?? partitions[0];
+}
+
+/** Returns the partition lines of slurm.conf, in spec order. */
 export function partitionLines(partitions: readonly Partition[], isPooled: boolean): readonly string[] {
-  const isMarked = partitions.some((partition) => partition.default);
-  return partitions.map((partition, index) => {
+  return partitions.map((partition) => {
     const { name, maxTime, maxNodes, priorityTier, exclusive, state } = partition;
     const defaultTime = partition.defaultTime ?? (isPooled ? pooledDefaultTime(partition) : undefined);
-    const isDefault = isMarked ? partition.default : index === 0;
+    const isDefault = partition === defaultPartitionOf(partitions);
     return [
       `PartitionName=${name}`,
       `Nodes=${hasAllNodes(partition) ? "ALL" : `nodes_of_${name}`}`,

@@ -45,7 +45,7 @@ describe("job confinement", () => {
     const intel: SlurmGpu = { ...RYZEN, vendor: "Intel" };
     const { files, variables } = render({ gpus: [RTX, RYZEN, intel] }, { jobConfinement: "Disabled" });
     expect(confinesJobs(files)).to.equal(false);
-    expect(variables).to.match(/'CPUs=5 RealMemory=\d+ Gres=gpu:2'"$/);
+    expect(variables).to.match(/'CPUs=5 RealMemory=\d+ Feature=x86_64 Gres=gpu:2'"$/);
   });
 
   it("drops OverMemoryKill, with which slurmd would not start", () => {

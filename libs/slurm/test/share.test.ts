@@ -64,7 +64,7 @@ describe("the automatic split", () => {
   it("keeps the settings of an upgraded cluster, which has both percentages stored", () => {
     const spec = { resources: { cpuPercent: 75, memoryPercent: 75 } };
     expect(renderConfig("default", spec, [node("n-a")]).nodes).to.deep.equal({
-      "n-a": { cpus: 3, memoryMib: 6144, features: [] },
+      "n-a": { cpus: 3, memoryMib: 6144, features: ["x86_64"] },
     });
   });
 

@@ -7,7 +7,9 @@ import { slurmConfigName } from "./names.ts";
 export const SlurmNodeSettings = z.object({
   cpus: z.int().min(1).describe("Logical CPUs that jobs may use."),
   memoryMib: z.int().min(1).describe("Memory that jobs may use, in MiB."),
-  features: z.array(z.string()).describe("SLURM features that assign the node to partitions, sorted."),
+  features: z
+    .array(z.string())
+    .describe("SLURM features, sorted: the node's architecture and those that assign it to partitions."),
   gres: z.string().optional().describe("Generic resources, for example gpu:2."),
   cores: z
     .object({
