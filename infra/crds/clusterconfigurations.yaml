@@ -439,6 +439,40 @@ spec:
                         maximum: 68719476736
                         description: The disk space that it takes on each node.
                         format: int64
+                      variants:
+                        description: The image for each architecture. If absent, there is only one for amd64.
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - architecture
+                        maxItems: 2
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            architecture:
+                              type: string
+                              enum:
+                                - amd64
+                                - arm64
+                              description: CPU architecture.
+                            digest:
+                              type: string
+                              minLength: 1
+                              maxLength: 71
+                              x-kubernetes-validations:
+                                - rule: self.matches(r"^sha256:[0-9a-f]{64}$")
+                                  message: "must be sha256: and 64 hexadecimal digits"
+                              description: The digest of the image's manifest.
+                            sizeBytes:
+                              type: integer
+                              minimum: 0
+                              maximum: 68719476736
+                              description: The disk space that it takes on each node.
+                              format: int64
+                          required:
+                            - architecture
+                            - digest
+                            - sizeBytes
                     required:
                       - name
                       - digest

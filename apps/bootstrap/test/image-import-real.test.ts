@@ -100,6 +100,18 @@ describe("imported images with a real containerd", function () {
     expect(await unlisted.then(() => "served", String)).to.contain("blob not found");
   });
 
+  it("stores another architecture's variant without importing it, until its image is removed", async () => {
+    const { digest, sizeBytes, name } = await upload("foreign", { program: "arm" });
+    const image = { name, digest: `sha256:${"0".repeat(64)}`, sizeBytes };
+    listed.splice(-1, 1, { ...image, variants: [{ architecture: "arm64", digest, sizeBytes }] });
+    const [later, staged] = [Date.now() + 86_400_000, () => readdir(join(directory, "staging"))];
+    await blobs.sweep(later, await blobs.retain(listed, "amd64", signal));
+    expect(await staged()).to.have.length(3);
+    expect((await blobsOf("arm", blobs).gather({ digest, sizeBytes }, signal)).files).to.have.length(3);
+    await blobs.sweep(later, await blobs.retain([], "amd64", signal));
+    expect(await staged()).to.deep.equal([]);
+  });
+
   it("replaces and removes images, and continues after a damaged one", async () => {
     await apply(await upload("app", { version: "1" }));
     const second = await upload("app", { version: "2" });

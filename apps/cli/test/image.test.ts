@@ -3,7 +3,14 @@ import { mkdtemp, readdir, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { gzipSync, zstdCompressSync } from "node:zlib";
-import { IMAGE_REPORT_ANNOTATION, MAX_IMAGE_BYTES, MAX_IMPORTED_IMAGES } from "@cluster-os/api";
+import {
+  IMAGE_REPORT_ANNOTATION,
+  MAX_IMAGE_BYTES,
+  MAX_IMPORTED_IMAGES,
+  variantFor,
+  type Architecture,
+  type ImportedImage,
+} from "@cluster-os/api";
 import {
   blobPath,
   descriptorOf,
@@ -12,11 +19,12 @@ import {
   ociFiles,
   tarOf,
   testImage,
+  type Files,
   type TestImage,
 } from "@cluster-os/tools/image-archive";
 import { expect } from "chai";
 import { execa } from "execa";
-import { stateOn, withImages } from "../src/commands/image/cluster.ts";
+import { architecturesOf, entriesOf, stateOn, withImages } from "../src/commands/image/cluster.ts";
 import { fullName, readImages } from "../src/commands/image/read.ts";
 import { uploadBlobs, type UploadTarget } from "../src/commands/image/upload.ts";
 
@@ -65,6 +73,67 @@ describe("cluster-os image", function () {
     );
     const archive = await tarOf({ ...ociFiles(image), ...ociFiles({ ...image, manifest }) });
     expect((await read(archive, NAME))[0]).to.include({ name: NAME, digest: image.digest });
+  });
+
+  describe("in a cluster with both architectures", () => {
+    const BOTH = ["amd64", "arm64"] as const;
+    let arm: TestImage;
+    before(async () => (arm = await testImage({ data: "arm" }, "arm64")));
+
+    function multiPlatform() {
+      const manifests = Object.entries({ arm64: arm, amd64: image }).map(([architecture, { manifest }]) => ({
+        ...descriptorOf(MANIFEST_TYPE, manifest),
+        platform: { os: "linux", architecture },
+      }));
+      const manifest = Buffer.from(JSON.stringify({ manifests }));
+      return { ...ociFiles(arm), ...ociFiles(image), ...ociFiles({ ...image, manifest }, NAME) };
+    }
+    async function entryOf(files: Files, wanted: readonly Architecture[] = BOTH): Promise<ImportedImage> {
+      await writeFile(file, await tarOf(files));
+      return entriesOf(await readImages(file, undefined, wanted))[0] ?? expect.fail("no image");
+    }
+    const nodeWith = (architecture: string, digest: string) => ({
+      metadata: {
+        name: "n",
+        annotations: { [IMAGE_REPORT_ANNOTATION]: JSON.stringify([{ name: NAME, digest }]) },
+      },
+      status: { nodeInfo: { architecture }, conditions: [{ type: "Ready", status: "True" }] },
+    });
+
+    it("lists both variants, with the one for older nodes in front", async () => {
+      const entry = await entryOf(multiPlatform());
+      expect(entry.digest).to.equal(image.digest);
+      expect(BOTH.map((one) => variantFor(entry, one)?.digest)).to.deep.equal([image.digest, arm.digest]);
+      const nodes = [
+        nodeWith("amd64", image.digest),
+        nodeWith("arm64", arm.digest),
+        nodeWith("arm64", image.digest),
+      ];
+      expect(nodes.map((node) => stateOn(node, entry).state)).to.deep.equal([
+        "present",
+        "present",
+        "pending",
+      ]);
+      expect(architecturesOf(nodes)).to.deep.equal(BOTH);
+    });
+
+    it("leaves out a variant that no node runs or that was not saved, but rejects a damaged one", async () => {
+      const { [blobPath(arm.layer)]: _layer, ...pulled } = multiPlatform();
+      for (const entry of [await entryOf(multiPlatform(), ["amd64"]), await entryOf(pulled)])
+        expect(entry).to.have.all.keys("name", "digest", "sizeBytes").and.include({ digest: image.digest });
+      expect(await failure(entryOf(pulled, ["arm64"]))).to.contain("is missing");
+      expect(await failure(entryOf({ ...pulled, [blobPath(arm.layer)]: "other" }))).to.contain(
+        "wrong checksum",
+      );
+    });
+
+    it("reports the nodes for which an image has no variant", async () => {
+      for (const files of [ociFiles(arm, NAME), dockerFiles(arm, NAME)]) {
+        const { state, problem } = stateOn(nodeWith("amd64", image.digest), await entryOf(files));
+        expect(state).to.equal("unsupported");
+        expect(problem).to.match(/no variant for amd64.*kubernetes.io\/arch: arm64$/);
+      }
+    });
   });
 
   it("reads a layer of several zstd frames", async () => {

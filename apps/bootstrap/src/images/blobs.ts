@@ -7,6 +7,8 @@ import {
   ImageManifest,
   imageSpaceProblem,
   MAX_IMAGE_DOCUMENT_BYTES,
+  variantsOf,
+  type Architecture,
   type ImportedImage,
 } from "@cluster-os/api";
 import { z } from "zod";
@@ -55,7 +57,7 @@ export class Blobs {
   /** Serves only the blobs of `images`: containerd also holds images that were pulled with a user's credentials. */
   async serve({ image, blob, offset }: BlobRequest, images: readonly ImportedImage[]): Promise<Uint8Array> {
     const [manifest, path] = [this.#find(image), this.#find(blob)];
-    if (manifest && path && images.some(({ digest }) => digest === image)) {
+    if (manifest && path && images.flatMap(variantsOf).some(({ digest }) => digest === image)) {
       const { config, layers } = await readManifest(manifest);
       if (blob === image || [config, ...layers].some(({ digest }) => digest === blob))
         return readChunk(path, offset, CHUNK_BYTES);
@@ -64,7 +66,10 @@ export class Blobs {
   }
 
   /** Fetches the blobs that this node lacks. */
-  async gather({ digest: image, sizeBytes }: ImportedImage, signal: AbortSignal): Promise<LocalImage> {
+  async gather(
+    { digest: image, sizeBytes }: Pick<ImportedImage, "digest" | "sizeBytes">,
+    signal: AbortSignal,
+  ): Promise<LocalImage> {
     await mkdir(this.#staging, { recursive: true, mode: 0o700 });
     const path = await this.#fetch(image, { digest: image }, signal);
     const { mediaType, config, layers } = await readManifest(path);
@@ -84,11 +89,24 @@ export class Blobs {
     for (const file of files) if (file.startsWith(this.#staging)) await rm(file, { force: true });
   }
 
-  /** Deletes what interrupted uploads left. Call it only while no import is pending. */
-  async sweep(wallTime: number): Promise<void> {
+  /** Fetches the variants that this node cannot run, and returns their files. They stay staged, for later nodes and backups. */
+  async retain(
+    images: readonly ImportedImage[],
+    own: Architecture,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    const files: string[] = [];
+    for (const { architecture, digest } of images.flatMap(variantsOf))
+      if (architecture !== own) files.push(...(await this.gather({ digest, sizeBytes: 0 }, signal)).files);
+    return files;
+  }
+
+  /** Deletes what interrupted uploads and removed images left. Call it only while no import is pending. */
+  async sweep(wallTime: number, retained: readonly string[]): Promise<void> {
     await mkdir(this.#staging, { recursive: true, mode: 0o700 });
     for (const name of await readdir(this.#staging)) {
       const path = join(this.#staging, name);
+      if (retained.includes(path)) continue;
       const file = await stat(path).catch(() => undefined);
       if (file && wallTime - file.mtimeMs > ABANDONED_MS) await rm(path, { recursive: true, force: true });
     }

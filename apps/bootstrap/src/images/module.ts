@@ -1,9 +1,16 @@
 import { isDeepStrictEqual } from "node:util";
-import { IMAGE_REPORT_ANNOTATION, type ImageReport, type ImportedImage, type Problem } from "@cluster-os/api";
+import {
+  IMAGE_REPORT_ANNOTATION,
+  variantFor,
+  type ImageReport,
+  type ImportedImage,
+  type Problem,
+} from "@cluster-os/api";
+import { hostArchitecture } from "@cluster-os/hardware";
 import { runProgram, systemUnits } from "@cluster-os/host";
 import { encodeCbor, nodeName } from "@cluster-os/identity";
 import { RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
-import type { Instant, Logger } from "@cluster-os/std";
+import { describeError, type Instant, type Logger } from "@cluster-os/std";
 import type { Holder } from "../files/fetching.ts";
 import type { Module, ModuleContext } from "../module.ts";
 import { parseBody, type PeerHandler } from "../peer-api/protocol.ts";
@@ -117,7 +124,7 @@ export class ImagesModule implements Module {
     if (last && clock.now() < last.nextAt) return Math.min(RESYNC_MS, last.nextAt - clock.now());
     if (images.length === 0 && !this.#blobs.isUsed) return undefined;
     const report = await importImages(
-      images,
+      images.flatMap((image) => variantFor(image, hostArchitecture()) ?? []),
       { containerd: new Containerd(this.#runtime, this.#context.timeouts), blobs: this.#blobs },
       signal,
     );
@@ -125,15 +132,31 @@ export class ImagesModule implements Module {
       this.#logger.info("the imported images changed", { report });
     this.#report = report;
     const failures = report.some(({ problem }) => problem !== undefined) ? (last?.failures ?? 0) + 1 : 0;
-    if (failures === 0) await this.#blobs.sweep(clock.wallTime());
     // The first attempt can fail only because the node with the blobs has not yet read the list.
     await this.#publish(
       report.filter(({ problem }) => problem === undefined || failures > 1),
       signal,
     );
+    if (failures === 0) await this.#tidy(images, signal);
     const pauseMs = failures === 0 ? RECHECK_MS : Math.min(RECHECK_MS, FIRST_RETRY_MS * 2 ** (failures - 1));
     this.#last = { images, failures, nextAt: clock.now() + pauseMs };
     return Math.min(RESYNC_MS, pauseMs);
+  }
+
+  /** Servers also hold the variants of other architectures, because no node of those may be up. */
+  async #tidy(images: readonly ImportedImage[], signal: AbortSignal): Promise<void> {
+    const { view, self, clock } = this.#context;
+    try {
+      const retained = await this.#blobs.retain(
+        view.isServer(self) ? images : [],
+        hostArchitecture(),
+        signal,
+      );
+      await this.#blobs.sweep(clock.wallTime(), retained);
+    } catch (error) {
+      signal.throwIfAborted();
+      this.#logger.warn("cannot store the images of other architectures", { error: describeError(error) });
+    }
   }
 
   async #publish(report: ImageReport, signal: AbortSignal): Promise<void> {

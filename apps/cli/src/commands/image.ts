@@ -10,7 +10,16 @@ import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, type Command, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
 import { runSubcommand } from "../subcommand.ts";
-import { changeImages, listImages, listNodes, stateOn, withImages, type NodeState } from "./image/cluster.ts";
+import {
+  architecturesOf,
+  changeImages,
+  entriesOf,
+  listImages,
+  listNodes,
+  stateOn,
+  withImages,
+  type NodeState,
+} from "./image/cluster.ts";
 import { fullName, readImages } from "./image/read.ts";
 import { uploadBlobs } from "./image/upload.ts";
 import { Server } from "./kubeconfig/server.ts";
@@ -36,7 +45,7 @@ export const image: Command = {
     `A cluster keeps up to ${MAX_IMPORTED_IMAGES} images of up to ${imageSizeText(MAX_IMAGE_BYTES)} each, which garbage collection never deletes.`,
     "",
     "import FILE         import a Docker or OCI archive, which may be compressed with gzip or zstd;",
-    "                    replaces images of the same name",
+    "                    replaces images of the same name; each node takes the variant of its architecture",
     "list                show the imported images, and the nodes that lack them",
     "remove NAME         remove an image from all nodes; running containers continue",
     "",
@@ -55,10 +64,11 @@ async function importArchive(args: readonly string[], context: Context): Promise
   const server = await Server.find(context);
   const before = await listImages(server);
   stderr.write(`Checking ${file}\n`);
-  const images = await readImages(file, values.name);
+  const variants = await readImages(file, values.name, architecturesOf(await listNodes(server)));
+  const images = entriesOf(variants);
   // Fails on a full list before anything is copied.
   withImages(before, images);
-  await uploadBlobs(file, images, { host: server.host, program });
+  await uploadBlobs(file, variants, { host: server.host, program });
   await changeImages(server, (current) => withImages(current, images));
   if (images.some(({ name }) => name.endsWith(":latest")))
     stderr.write(

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { Architecture, ARCHITECTURES, DEFAULT_ARCHITECTURE } from "../cluster-node/architecture.ts";
 import { listMap } from "../resources/lists.ts";
 import { matching, withRules, patternString } from "../resources/rules.ts";
 
@@ -33,12 +34,35 @@ export const ImageName = withRules(z.string().max(255), [
   },
 ]);
 
-const ImportedImage = z.object({
-  name: ImageName.describe("The full name, with registry and tag."),
+const CONTENT = {
   digest: ImageDigest.describe("The digest of the image's manifest."),
   sizeBytes: z.int().min(0).max(MAX_IMAGE_BYTES).describe("The disk space that it takes on each node."),
+};
+
+const ImageVariant = z.object({ architecture: Architecture.describe("CPU architecture."), ...CONTENT });
+export type ImageVariant = z.infer<typeof ImageVariant>;
+
+const ImportedImage = z.object({
+  name: ImageName.describe("The full name, with registry and tag."),
+  ...CONTENT,
+  variants: listMap(
+    ImageVariant,
+    ["architecture"],
+    ARCHITECTURES.length,
+    "The image for each architecture. If absent, there is only one for amd64.",
+  ),
 });
 export type ImportedImage = z.infer<typeof ImportedImage>;
+
+export function variantsOf({ digest, sizeBytes, variants }: ImportedImage): readonly ImageVariant[] {
+  return variants ?? [{ architecture: DEFAULT_ARCHITECTURE, digest, sizeBytes }];
+}
+
+/** The image that nodes of this architecture import, if there is one. */
+export function variantFor(image: ImportedImage, architecture: string): ImportedImage | undefined {
+  const variant = variantsOf(image).find((one) => one.architecture === architecture);
+  return variant && { name: image.name, digest: variant.digest, sizeBytes: variant.sizeBytes };
+}
 
 export const ImportedImages = listMap(
   ImportedImage,

@@ -1,7 +1,13 @@
 import { existsSync } from "node:fs";
 import { link, mkdir, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { digestHex, IMAGE_STAGING_DIRECTORY, ImageManifest, type ImportedImage } from "@cluster-os/api";
+import {
+  digestHex,
+  IMAGE_STAGING_DIRECTORY,
+  ImageManifest,
+  variantsOf,
+  type ImportedImage,
+} from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
 import { execa } from "execa";
 
@@ -21,7 +27,10 @@ export async function exportBlobs(
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const warnings: string[] = [];
   const needed = new Set<string>();
-  for (const { name, digest } of images) {
+  const variants = images.flatMap((image) =>
+    variantsOf(image).map(({ digest }) => ({ name: image.name, digest })),
+  );
+  for (const { name, digest } of variants) {
     try {
       const manifest = await addBlob(digestHex(digest), directory, stores);
       const { config, layers } = ImageManifest.parse(JSON.parse(await readFile(manifest, "utf8")));

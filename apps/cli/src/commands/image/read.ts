@@ -1,12 +1,18 @@
 import { access, constants, stat } from "node:fs/promises";
-import { ImageName, imageSizeText, MAX_IMAGE_BYTES, type ImportedImage } from "@cluster-os/api";
+import {
+  DEFAULT_ARCHITECTURE,
+  ImageName,
+  imageSizeText,
+  MAX_IMAGE_BYTES,
+  type Architecture,
+} from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
 import { parseFamiliarName, Reference } from "@swimlane/docker-reference";
 import { CommandError } from "../../command.ts";
 import { scanArchive } from "./archive.ts";
-import { findImages, type ArchivedImage } from "./contents.ts";
+import { findImages, platformsOf, type ArchivedImage } from "./contents.ts";
 
-export type NamedImage = ArchivedImage & ImportedImage;
+export type NamedImage = ArchivedImage & { readonly name: string };
 
 /** Completes a name in the way that the kubelet does before it looks an image up. It does not validate the name. */
 export function fullName(name: string): string {
@@ -19,8 +25,15 @@ export function fullName(name: string): string {
   }
 }
 
-/** Reads the whole archive, and throws unless all its images are intact and have names. `rename` is --name. */
-export async function readImages(file: string, rename?: string): Promise<readonly NamedImage[]> {
+/**
+ * Reads the whole archive, and throws unless all its images are intact and have names. `rename` is --name. Returns an entry for
+ * each of the `architectures` that an image has.
+ */
+export async function readImages(
+  file: string,
+  rename?: string,
+  architectures: readonly Architecture[] = [DEFAULT_ARCHITECTURE],
+): Promise<readonly NamedImage[]> {
   const importError = (reason: string, hint: string) =>
     new CommandError(`cannot import ${file}: ${reason}; nothing was changed`, { hint });
   const checkName = (name: string | undefined): string => {
@@ -45,20 +58,21 @@ export async function readImages(file: string, rename?: string): Promise<readonl
   if (!status.isFile()) throw importError("it is not a regular file", "docker save --output FILE NAME:TAG");
   checkSize(status.size);
   const found = await scanArchive(file)
-    .then(findImages)
+    .then((archive) => findImages(archive, architectures))
     .catch((error: unknown) => {
       throw importError(
         `it is damaged or not a usable image archive (${describeError(error)})`,
-        "write it again with `docker save` or `podman save`, for linux/amd64; only gzip and zstd compression are read",
+        `write it again with \`docker save\` or \`podman save\`, for ${platformsOf(architectures)}; only gzip and zstd compression are read`,
       );
     });
   const images = new Map<string, NamedImage>();
   for (const image of found) {
     const name = checkName(rename ?? image.name);
     checkSize(image.sizeBytes);
-    if ((images.get(name) ?? image).digest !== image.digest)
+    const key = `${name} ${image.architecture}`;
+    if ((images.get(key) ?? image).digest !== image.digest)
       throw importError(`several images in it would be named ${name}`, "save each image in its own archive");
-    images.set(name, { ...image, name });
+    images.set(key, { ...image, name });
   }
   return [...images.values()];
 }
