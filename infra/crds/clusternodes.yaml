@@ -1465,7 +1465,7 @@ spec:
                             id:
                               type: string
                               pattern: ^[0-9a-f]{16}$
-                              description: "ID of the version: the hash of its lock."
+                              description: ID of the version. In a cluster with one architecture, it is the hash of the lock.
                             digest:
                               type: string
                               pattern: ^sha256:[0-9a-f]{64}$

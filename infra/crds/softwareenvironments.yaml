@@ -54,7 +54,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A conda environment that is built once and mounted read-only on every node.
+          description: A conda environment that is built once for each architecture and mounted read-only on every node.
           properties:
             spec:
               type: object
@@ -114,13 +114,28 @@ spec:
                       - fileName
                       - path
                 image:
-                  description: An image that `cluster-os env import` has copied to the shared file system.
+                  description: An x86-64 image that `cluster-os env import` has copied to the shared file system.
                   type: object
                   properties:
                     id:
                       type: string
                       pattern: ^[0-9a-f]{16}$
-                      description: "ID of the version: the hash of its lock."
+                      description: ID of the version. In a cluster with one architecture, it is the hash of the lock.
+                    digest:
+                      type: string
+                      pattern: ^sha256:[0-9a-f]{64}$
+                      description: Digest of the image.
+                  required:
+                    - id
+                    - digest
+                arm64Image:
+                  description: The same as `image`, for ARM64.
+                  type: object
+                  properties:
+                    id:
+                      type: string
+                      pattern: ^[0-9a-f]{16}$
+                      description: ID of the version. In a cluster with one architecture, it is the hash of the lock.
                     digest:
                       type: string
                       pattern: ^sha256:[0-9a-f]{64}$
@@ -156,8 +171,13 @@ spec:
                   type: integer
                   minimum: 0
                   format: int64
+                retry:
+                  description: Change this number to repeat unfinished builds, and keep the architectures that are built.
+                  type: integer
+                  minimum: 0
+                  format: int64
               x-kubernetes-validations:
-                - rule: has(self.file) != has(self.image)
+                - rule: has(self.file) != (has(self.image) || has(self.arm64Image))
                   message: set either file (the text of an environment.yml) or image, but not both
               description: Desired state of the environment.
             status:
@@ -237,7 +257,7 @@ spec:
                       id:
                         type: string
                         pattern: ^[0-9a-f]{16}$
-                        description: "ID of the version: the hash of its lock."
+                        description: ID of the version. In a cluster with one architecture, it is the hash of the lock.
                       digest:
                         type: string
                         pattern: ^sha256:[0-9a-f]{64}$
@@ -318,6 +338,110 @@ spec:
                   type: integer
                   minimum: 0
                   format: int64
+                architectures:
+                  description: The state of each architecture, unless amd64 is the only one. The other fields describe the first that is neither Failed nor Unused.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - architecture
+                  maxItems: 2
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      architecture:
+                        type: string
+                        enum:
+                          - amd64
+                          - arm64
+                        description: The CPU architecture.
+                      stage:
+                        type: string
+                        description: As `status.stage`, or Unused if the cluster has no such node.
+                      reason:
+                        description: Machine-readable cause, until the version is distributed.
+                        type: string
+                      message:
+                        description: Details of the stage, such as the solver's error.
+                        type: string
+                      id:
+                        description: ID of the default version.
+                        type: string
+                        pattern: ^[0-9a-f]{16}$
+                      nodes:
+                        description: How many of the ready nodes have the newest version, for example 2/3.
+                        type: string
+                      buildNode:
+                        description: The node that is building the environment.
+                        type: string
+                      solution:
+                        description: What the solver chose for the current spec.
+                        type: object
+                        properties:
+                          packages:
+                            maxItems: 64
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 128
+                            description: The requested packages with their chosen versions, as NAME=VERSION.
+                          packageCount:
+                            type: integer
+                            minimum: 0
+                            description: Number of packages, including dependencies.
+                            format: int64
+                          downloadBytes:
+                            description: Total size of the package files.
+                            type: integer
+                            minimum: 0
+                            format: int64
+                        required:
+                          - packages
+                          - packageCount
+                      versions:
+                        description: The versions that the nodes mount.
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - id
+                        maxItems: 256
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            id:
+                              type: string
+                              pattern: ^[0-9a-f]{16}$
+                              description: ID of the version. In a cluster with one architecture, it is the hash of the lock.
+                            digest:
+                              type: string
+                              pattern: ^sha256:[0-9a-f]{64}$
+                              description: Digest of the image.
+                            sizeBytes:
+                              type: integer
+                              minimum: 0
+                              description: Size of the image.
+                              format: int64
+                            state:
+                              type: string
+                              enum:
+                                - New
+                                - Default
+                                - Old
+                              description: "New: being distributed. Old: replaced, but still mounted."
+                            hasKernel:
+                              type: boolean
+                              description: Whether the image has ipykernel.
+                            message:
+                              description: Why an old version is kept.
+                              type: string
+                          required:
+                            - id
+                            - digest
+                            - sizeBytes
+                            - state
+                            - hasKernel
+                    required:
+                      - architecture
+                      - stage
               description: Observed state of the environment.
           x-kubernetes-validations:
             - rule: self.metadata.name.matches(r"^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$")

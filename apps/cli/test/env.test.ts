@@ -1,4 +1,4 @@
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { baseObjects, ENVIRONMENTS_REPORT_PATH, type SoftwareEnvironmentObject } from "@cluster-os/api";
 import { waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
@@ -35,6 +35,7 @@ describe("env: input", () => {
     "env create My_Env -f x": "lowercase",
     "env create science": "-f FILE is missing",
     "env create science -f x --cuda yes": "such as 12.4",
+    "env lock science --arch sparc": "amd64 or arm64",
     "env build science -f x -o science.bundle": "--to",
   })) {
     it(`rejects \`${line}\``, async () => {
@@ -86,6 +87,26 @@ describe("env: progress and status", () => {
     expect(exitCode).to.equal(1);
     expect(stderr).to.include(`version ${ID} stays in use:\n  Cannot solve:\n  no nunpy`);
     expect(JSON.parse(stdout)).to.include(failed);
+  });
+
+  it("waits for each architecture, and shows why one has failed", async () => {
+    const withArm = (arm: object) => ({
+      ...READY,
+      architectures: [
+        { architecture: "amd64", ...READY },
+        { architecture: "arm64", ...arm },
+      ],
+    });
+    const failed = withArm({ stage: "Failed", message: "No candidates were found for mkl" });
+    const solving = withArm({ stage: "Solving", buildNode: "n-b" });
+    const { exitCode, stdout } = await type("env show science --wait", labWith(solving, solving, failed));
+    expect(exitCode).to.equal(0);
+    expect(stdout).to.match(/Arch +amd64\nStage +Ready\n[^]*Arch +arm64\nStage +Failed\n +No candidates/);
+    expect((await type("env list", labWith(failed))).stdout).to.match(
+      /amd64: Ready, arm64: Failed\nscience \(arm64\): No candidates/,
+    );
+    const withoutNodes = withArm({ stage: "Pending", message: "Waiting for a ready node" });
+    expect((await type("env show science --wait", labWith(withoutNodes))).exitCode).to.equal(0);
   });
 
   it("does not wait forever", async () => {
@@ -210,5 +231,31 @@ describe("env: with a real API server", function () {
     expect(await run("lock science")).to.equal("@EXPLICIT\n");
     expect(await run(`lock science/${ID} -o json`)).to.equal("{}");
     expect(await run("update science")).to.include("was imported");
+  });
+
+  it("imports a bundle for each architecture, prints its lock, and retries only what failed", async () => {
+    await run(`import ${await makeBundle(file, "x86")} --name both --no-wait`);
+    await run(`import ${await makeBundle(file, "arm", { platform: "linux-aarch64" })} --name both --no-wait`);
+    expect((await get("both")).spec).to.have.keys("image", "arm64Image", "kernel");
+    const images = [ID, `arm64/${ID}`].map((path) =>
+      readFileSync(file(`system/environments/${path}/image.sqfs`), "utf8"),
+    );
+    expect(images).to.deep.equal(["x86", "arm"]);
+    const architectures = [
+      { architecture: "amd64", stage: "Ready", id: ID },
+      { architecture: "arm64", stage: "Failed", id: ID },
+    ];
+    await report("both", { ...READY, architectures });
+    file(`system/environments/arm64/${ID}/lock.txt`, "for ARM64");
+    expect([await run("lock both"), await run("lock both --arch arm64")]).to.deep.equal([
+      "@EXPLICIT\n",
+      "for ARM64",
+    ]);
+    await run("retry both --no-wait");
+    expect((await get("both")).spec)
+      .to.include({ retry: 1 })
+      .and.not.have.property("revision");
+    await run(`update both -f ${file("a.yml", FILE)} --no-wait`);
+    expect((await get("both")).spec).to.have.keys("file", "kernel", "retry");
   });
 });

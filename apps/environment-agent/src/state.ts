@@ -6,6 +6,7 @@ import {
   ENVIRONMENTS_DESIRED_PATH,
   ENVIRONMENTS_RUN_DIRECTORY,
   EnvironmentsDesired,
+  type EnvironmentRemoval,
 } from "@cluster-os/api";
 import {
   ASSIGNED_BUILD_PATH,
@@ -41,6 +42,11 @@ export async function readDesired(): Promise<EnvironmentsDesired | undefined> {
       remove: desired.remove.filter(({ id }) => !desired.images.some((image) => image.id === id)),
     }
   );
+}
+
+/** The images that this node deletes from the store. */
+export function storeRemovalsOf(desired: EnvironmentsDesired | undefined): EnvironmentRemoval[] {
+  return [...(desired?.remove ?? []), ...(desired?.foreign?.remove ?? [])];
 }
 
 /** The build that is assigned to this node, unless it has ended. */

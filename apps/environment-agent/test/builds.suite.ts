@@ -17,7 +17,7 @@ import { runBuilds } from "../src/build/supervisor.ts";
 import { BUILD_USER, INPUT, OUTPUT, PROGRESS, UPLOADS } from "../src/build/workspace.ts";
 import { digestOf, readJson, writeJson } from "../src/drivers/files.ts";
 import { unmount } from "../src/drivers/mounts.ts";
-import { emptyDisk, makeVersion, NEW, newNode } from "./node.ts";
+import { asArm64, emptyDisk, makeVersion, NEW, newNode } from "./node.ts";
 
 const STORED_IMAGE = `${environmentStorePath(NEW)}/image.sqfs`;
 const BUILD: EnvironmentBuild = {
@@ -41,8 +41,8 @@ async function attempt(
   return readJson(BUILD_REPORT_PATH, EnvironmentBuildReport);
 }
 
-async function succeed(): Promise<string> {
-  await makeVersion(NEW, { directory: `${OUTPUT}/draft` });
+async function succeed(platform = "linux-64"): Promise<string> {
+  await makeVersion(NEW, { directory: `${OUTPUT}/draft`, platform });
   await execa("sh", ["-c", `chown ${BUILD_USER} draft/* && mv draft/* .`], { cwd: OUTPUT });
   return "success";
 }
@@ -64,6 +64,15 @@ describe("builds", () => {
     ]);
     expect(existsSync(OUTPUT)).to.equal(false);
     expect(await attempt(mustNotRun)).to.deep.equal(report);
+  });
+
+  it("are stored beside the x86-64 image of the same version on ARM64", async () => {
+    const x86 = await makeVersion(NEW, { content: "other bytes" });
+    const report = await asArm64(() => attempt(() => succeed("linux-aarch64")));
+    expect(report?.image?.digest).to.equal(
+      await digestOf(`${environmentStorePath(NEW, "arm64")}/image.sqfs`),
+    );
+    expect(await digestOf(STORED_IMAGE)).to.equal(x86.digest);
   });
 
   it("keep an intact stored image, and replace a damaged one", async () => {

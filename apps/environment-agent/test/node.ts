@@ -49,7 +49,13 @@ install -D --target-directory=lib/python3.13/ensurepip/_bundled /usr/share/pytho
 /** Writes a version whose program `which-version` prints its ID. */
 export async function makeVersion(
   id: string,
-  { variables = {}, directory = environmentStorePath(id), content = "", hasPython = false } = {},
+  {
+    variables = {},
+    directory = environmentStorePath(id),
+    content = "",
+    hasPython = false,
+    platform = "linux-64",
+  } = {},
 ): Promise<EnvironmentManifest> {
   const tree = join(await mkdtemp("/tmp/image-"), "tree");
   const files = {
@@ -81,7 +87,7 @@ export async function makeVersion(
     digest: (await digestOf(image)) ?? "",
     sizeBytes: (await stat(image)).size,
     prefix: environmentPrefix(id),
-    platform: "linux-64",
+    platform,
     downloadBytes: 1,
     kernel: true,
     variables,
@@ -133,4 +139,15 @@ export async function asUser(...command: string[]): Promise<string> {
     { env, extendEnv: false, cwd: env.HOME, stdin: "ignore", all: true, reject: false },
   );
   return exitCode === 0 ? all : `${all}\nexit ${exitCode}`;
+}
+
+/** Runs the agent's code as on an ARM64 node. The test images contain only scripts. */
+export async function asArm64<T>(work: () => Promise<T>): Promise<T> {
+  const { arch } = process;
+  Object.defineProperty(process, "arch", { value: "arm64" });
+  try {
+    return await work();
+  } finally {
+    Object.defineProperty(process, "arch", { value: arch });
+  }
 }

@@ -31,7 +31,15 @@ describe("environments on Debian, with real mounts, Lmod, sshd and SLURM", funct
     this.skip();
   });
 
-  for (const suite of ["images", "settled", "builds", "shells", "sessions", "user-packages"]) {
+  for (const suite of [
+    "images",
+    "settled",
+    "builds",
+    "shells",
+    "sessions",
+    "user-packages",
+    "architectures",
+  ]) {
     it(`passes ${suite}.suite.ts`, async () => {
       const directory = await mkdtemp(join(tmpdir(), "environments-"));
       try {

@@ -73,7 +73,9 @@ def _execute(options: Namespace, events: Events) -> dict[str, str]:
         request = read_request(options.request)
         earlier = None
         if options.lock:
-            earlier = parse_lock(Document.read(options.lock, VERSION_WITH_SOURCES), request.variables, request.id)
+            earlier = parse_lock(
+                Document.read(options.lock, VERSION_WITH_SOURCES), request.variables, request.id
+            )
         command = builder.build if options.command == "build" else builder.lock
         return {"id": command(request, earlier).id}
     finally:

@@ -38,7 +38,7 @@ ADVICE = (
 
 
 def solve_conda(request: Request, network: Network, cache: Path) -> list[Package]:
-    """The packages in dependency order, with the URLs of their channels, not of the mirrors."""
+    """Returns the packages in dependency order, with the URLs of their channels, not of the mirrors."""
     listed = [channel for channel in request.channels if channel not in request.added_channels]
     try:
         return _solve_in_channels(request, network, cache)
@@ -79,7 +79,8 @@ def _require_reachable(channel: str, url: str, network: Network) -> None:
     except OSError as error:
         where = "" if url.startswith(channel) else f" at {url}"
         raise BuildError(
-            "ChannelUnreachable", f"The channel {channel} does not answer{where}: {describe(error)}. {ADVICE}"
+            "ChannelUnreachable",
+            f"The channel {channel} does not respond{where}: {describe(error)}. {ADVICE}",
         ) from error
 
 
@@ -115,13 +116,15 @@ def _solve(request: Request, channels: list[str], sources: Sources, cache: Path)
                 f"spec.environments.defaultChannels in the ClusterConfiguration.\n{str(error).strip()}",
             ) from error
         advice = "Check the names and the channels, or loosen the versions."
+        if target.PLATFORM != "linux-64":
+            advice += f" Many packages do not exist for {target.PLATFORM}."
         if "__cuda" in str(error):
             advice += " For GPU packages, set `cuda` to the version that the nodes' driver supports."
         raise BuildError("Unsolvable", f"{str(error).strip()}\n{advice}") from error
 
 
 def _missing_pins(specs: list[MatchSpec], channels: list[str], gateway: Gateway) -> list[str]:
-    """All of them, because the solver stops at the first."""
+    """Returns all missing pins, because the solver stops at the first."""
     pins = [spec for spec in specs if spec.build or re.fullmatch(r"(==)?\d[^,|]*", spec.version or "")]
     query = gateway.query(channels, target.SUBDIRS, pins, recursive=False, channel_relations="disabled")
     records = [record for found in asyncio.run(query) for record in found]

@@ -1,4 +1,4 @@
-"""The oldest system that nodes run. Only the architecture is detected, so a lock is valid on all its nodes."""
+"""The oldest system that nodes run. Only the architecture is detected, so a lock suits all its nodes."""
 
 import platform
 from typing import Final, Literal
@@ -6,7 +6,9 @@ from typing import Final, Literal
 from .failure import BuildError
 
 MACHINE: Final = platform.machine()
-PLATFORM: Final[Literal["linux-64", "linux-aarch64"]] = "linux-aarch64" if MACHINE == "aarch64" else "linux-64"
+PLATFORM: Final[Literal["linux-64", "linux-aarch64"]] = (
+    "linux-aarch64" if MACHINE == "aarch64" else "linux-64"
+)
 SUBDIRS: Final = (PLATFORM, "noarch")
 GLIBC_MINOR = 39
 LINUX = "6.8"

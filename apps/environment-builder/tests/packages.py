@@ -51,12 +51,13 @@ def conda_package(
     depends: Sequence[str] = (),
     extension: str = "conda",
     entry_points: Sequence[str] = (),
+    platform: str = "linux-64",
 ) -> Path:
     """`stem` is NAME-VERSION-BUILD. Files in site-packages/ make it a noarch package."""
     name, version, build = stem.rsplit("-", 2)
     content = encoded(files or {f"share/{name}": stem})
     noarch = any(path.startswith("site-packages/") for path in content)
-    subdir = "noarch" if noarch else "linux-64"
+    subdir = "noarch" if noarch else platform
     record = {"name": name, "version": version, "build": build, "build_number": 3, "depends": depends}
     paths = [
         {

@@ -30,7 +30,7 @@ import {
 import { createControllerContext, type OperatorContext } from "@cluster-os/kube/operator";
 import { trimClusterNode, trimEnvironment, trimNode } from "./trim.ts";
 import { slurmMetrics } from "./metrics.ts";
-import { requiredVersionOf } from "./plan/environments.ts";
+import { requiredVersionsOf } from "./plan/environments.ts";
 import { withRestForJupyter } from "./plan/rest.ts";
 import { PODS, trimPod } from "./pool/pods.ts";
 import { PoolReconciler } from "./pool/reconciler.ts";
@@ -98,7 +98,7 @@ export function createOperator(options: OperatorContext): Manager {
   const controller = addController("slurmcluster", reconcile, { onStart: enqueue });
   for (const { store } of [slurmClusters, clusterNodes, nodes, revocations])
     store.onChange(onDifference(enqueue));
-  environments.store.onChange(onDifference(enqueue, requiredVersionOf));
+  environments.store.onChange(onDifference(enqueue, requiredVersionsOf));
   leases.store.onChange((change) => {
     const { kind, object } = change;
     if (object.metadata.name !== slurmLeaseName(SLURM_CLUSTER_NAME)) return;

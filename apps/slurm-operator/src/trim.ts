@@ -41,7 +41,9 @@ export function trimClusterNode({ status, ...object }: ClusterNodeObject): Clust
 
 /** Trims a SoftwareEnvironment to its versions. */
 export function trimEnvironment(object: SoftwareEnvironmentObject): SoftwareEnvironmentObject {
-  return { ...object, spec: {}, status: { id: object.status?.id, versions: object.status?.versions } };
+  const { id, versions, architectures } = object.status ?? {};
+  const variants = architectures?.map(({ message: _, solution: __, ...variant }) => variant);
+  return { ...object, spec: {}, status: { id, versions, ...(variants && { architectures: variants }) } };
 }
 
 /** Trims a Kubernetes Node to what decides which pods it takes. */

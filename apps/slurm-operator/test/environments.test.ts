@@ -43,3 +43,38 @@ describe("an old version of a software environment", () => {
     expect(oldVersionsInUse([controller([OLD])], [{ ...SCIENCE, metadata }])).to.deep.equal([]);
   });
 });
+
+describe("a software environment in a cluster with two architectures", () => {
+  const X86 = "2".repeat(16);
+  const withArmVersion = (id: string | undefined) =>
+    trimEnvironment({
+      ...SCIENCE,
+      status: {
+        id: X86,
+        architectures: [
+          { architecture: "amd64", stage: "Ready", id: X86 },
+          { architecture: "arm64", stage: "Failed", id },
+        ],
+      },
+    });
+  const capabilities = { architecture: "arm64", cpu: 1, memory: "1Gi", gpus: 0 } as const;
+  const arm = (state: "Mounted" | "Failed") => ({
+    ...node(state),
+    status: { ...node(state).status, capabilities },
+  });
+
+  it("drains a node only for the version of its own architecture", () => {
+    expect(environmentProblemOf(arm("Mounted"), [withArmVersion(OLD)], [])).to.equal(undefined);
+    expect(environmentProblemOf(arm("Failed"), [withArmVersion(OLD)], [])).to.contain("science");
+    expect(environmentProblemOf(node("Mounted"), [withArmVersion(OLD)], [])).to.contain("science");
+    expect(oldVersionsInUse([controller([OLD])], [SCIENCE], "arm64")).to.deep.equal([]);
+  });
+
+  it("does not drain the nodes for which it has no version, unless they lack the package", () => {
+    const environments = [withArmVersion(undefined)];
+    expect(environmentProblemOf(arm("Failed"), environments, [])).to.equal(undefined);
+    expect(environmentProblemOf({ ...arm("Failed"), status: { capabilities } }, environments, [])).to.contain(
+      "needs the package",
+    );
+  });
+});

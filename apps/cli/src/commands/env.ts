@@ -12,7 +12,7 @@ export const env: Command = {
   name: "env",
   usage:
     `${[...SUBCOMMANDS.keys()].join(" | ")} [NAME] [-f FILE] [--cuda VERSION] [--kernel] [--no-kernel] ` +
-    "[--no-wait] [--wait] [--to FILE] [--lock FILE] [--name NAME] [--replace] [-o json]",
+    "[--no-wait] [--wait] [--to FILE] [--lock FILE] [--name NAME] [--replace] [--arch ARCH] [-o json]",
   summary: "install conda environments on every node, and update or remove them",
   details: [
     "Run it as root on a server. `build` needs no cluster. Users list the environments with `module avail`.",
@@ -26,7 +26,7 @@ export const env: Command = {
     "show NAME             show the stage, packages, versions and the full error message",
     "lock NAME[/VERSION]   print the conda packages as an explicit list; with -o json, the full lock with pip's",
     "remove NAME           remove the environment once no job or pod can use it",
-    "build NAME -f FILE    build on this computer and write one file, for a cluster without internet",
+    "build NAME -f FILE    build for this computer's architecture and write one file, for a cluster without internet",
     "import FILE           install a file that `build` wrote",
     "",
     "-f, --file FILE       create, update, build: the file, or - for standard input",
@@ -38,6 +38,7 @@ export const env: Command = {
     "--lock FILE           build: use the output of `lock -o json` instead of solving",
     "--name NAME           import: use another name than the one given to `build`",
     "--replace             import: make it the new version of an existing environment",
+    "--arch ARCH           lock: amd64 or arm64 (default: the first that has the version)",
     "-o, --output json     print JSON: the name and the SoftwareEnvironment's status; for `build`, the manifest",
   ],
   run: (args, context) => runSubcommand(SUBCOMMANDS, args, context),

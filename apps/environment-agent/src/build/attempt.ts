@@ -1,11 +1,6 @@
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import {
-  ENVIRONMENT_FILES,
-  environmentPrefix,
-  environmentStorePath,
-  type EnvironmentBuild,
-} from "@cluster-os/api";
+import { ENVIRONMENT_FILES, environmentPrefix, type EnvironmentBuild } from "@cluster-os/api";
 import {
   BUILD_REPORT_PATH,
   builderFailure,
@@ -19,7 +14,7 @@ import { readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
 import { hasCode, READABLE, writeJson } from "../drivers/files.ts";
 import type { Units } from "../drivers/units.ts";
 import { readOpenBuild } from "../state.ts";
-import { claimStored, LOCKS_DIRECTORY, requireStore } from "../store/store.ts";
+import { claimStored, LOCKS_DIRECTORY, requireStore, storedPath } from "../store/store.ts";
 import { publish } from "./publish.ts";
 import { copyUploads } from "./uploads.ts";
 import { OUTPUT, prepareWorkspace, readBuilderText, readLastEvent } from "./workspace.ts";
@@ -58,7 +53,7 @@ export class Attempt {
     const manifest = await claimStored(id);
     if (manifest?.digest === digest && manifest.prefix === environmentPrefix(id))
       return succeededBuild(manifest);
-    const message = `${environmentStorePath(id)} has no intact image with the digest ${digest}; run cluster-os env import again`;
+    const message = `${storedPath(id)} has no intact image with the digest ${digest}; run cluster-os env import again`;
     return this.#failed("InvalidImage", message, false);
   }
 

@@ -1,12 +1,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, rename } from "node:fs/promises";
-import { join } from "node:path";
-import {
-  ENVIRONMENT_FILES,
-  EnvironmentManifest,
-  ENVIRONMENTS_STORE_DIRECTORY,
-  environmentStorePath,
-} from "@cluster-os/api";
+import { dirname, join } from "node:path";
+import { ENVIRONMENT_FILES, EnvironmentManifest } from "@cluster-os/api";
 import { parseJson } from "@cluster-os/environments/node";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import {
@@ -17,7 +12,7 @@ import {
   removeTrees,
   writeJson,
 } from "../drivers/files.ts";
-import { claimStored, draftPath, removeStored, requireStore } from "../store/store.ts";
+import { claimStored, draftPath, removeStored, requireStore, storedPath } from "../store/store.ts";
 import { openBuilderFile, OUTPUT, readBuilderText } from "./workspace.ts";
 
 /** Copies the builder's output to the store. An intact stored image of that ID stays, because nodes may have mounted it. */
@@ -25,7 +20,7 @@ export async function publish(): Promise<EnvironmentManifest> {
   const manifest = parseJson(await readBuilderText(OUTPUT, ENVIRONMENT_FILES.manifest), EnvironmentManifest);
   if (!manifest) throw new Error("the builder left no valid manifest");
   await requireStore();
-  const target = environmentStorePath(manifest.id);
+  const target = storedPath(manifest.id);
   if (existsSync(target)) {
     const stored = await claimStored(manifest.id);
     if (stored) return stored;
@@ -34,8 +29,9 @@ export async function publish(): Promise<EnvironmentManifest> {
   const draft = draftPath();
   try {
     await fillDraft(draft, manifest);
+    await mkdir(dirname(target), { recursive: true });
     await rename(draft, target);
-    await flushDirectory(ENVIRONMENTS_STORE_DIRECTORY);
+    await flushDirectory(dirname(target));
     return manifest;
   } catch (error) {
     await removeTrees(draft);

@@ -15,7 +15,7 @@ import { describeError, type Logger } from "@cluster-os/std";
 import { writeJson } from "../drivers/files.ts";
 import { versionsInUse } from "../drivers/processes.ts";
 import type { Units } from "../drivers/units.ts";
-import { readDesired, readOpenBuild, readStoreRecord, type StoreRecord } from "../state.ts";
+import { readDesired, readOpenBuild, readStoreRecord, storeRemovalsOf, type StoreRecord } from "../state.ts";
 import { applyCatalog, readDefaults } from "./catalog.ts";
 import { discardLocal, localDirectory, localIds, mountLocal, removeLocal, verifyLocal } from "./image.ts";
 import { recordIfSettled, type Settled } from "./settled.ts";
@@ -63,7 +63,8 @@ async function reconcile(units: Pick<Units, "start">, logger: Logger): Promise<S
   await writeJson(ENVIRONMENTS_REPORT_PATH, report);
 
   const needsStore =
-    outcomes.some(({ needsFetch }) => needsFetch) || !isDeepStrictEqual(desired.remove, store.removed);
+    outcomes.some(({ needsFetch }) => needsFetch) ||
+    !isDeepStrictEqual(storeRemovalsOf(desired), store.removed);
   if (needsStore) await units.start("store");
   const needsBuild = (await readOpenBuild()) !== undefined;
   if (needsBuild) await units.start("build");
@@ -121,7 +122,7 @@ async function offerToUsers(
   );
   let message: string | undefined;
   try {
-    await applyCatalog(renderCatalog(desired.environments, variables));
+    await applyCatalog(renderCatalog(desired.environments, variables, desired.foreign?.environments));
   } catch (error) {
     message = `cannot write modulefiles and kernels; check the node's disk: ${describeError(error)}`.slice(
       0,

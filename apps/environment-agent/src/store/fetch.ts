@@ -1,6 +1,6 @@
 import { mkdir, open, rename, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { ENVIRONMENT_FILES, environmentStorePath, type EnvironmentImage } from "@cluster-os/api";
+import { ENVIRONMENT_FILES, type EnvironmentImage } from "@cluster-os/api";
 import {
   copyWithDigest,
   flushDirectory,
@@ -10,7 +10,7 @@ import {
   writeJson,
 } from "../drivers/files.ts";
 import { fingerprintOf, IMAGES_DIRECTORY, localDirectory, recordVerified } from "../local/image.ts";
-import { readStoredManifest, requireStore } from "./store.ts";
+import { readStoredManifest, requireStore, storedPath } from "./store.ts";
 
 const MIB = 1 << 20;
 /** An image never takes the last of the disk, which etcd and slurmd need. */
@@ -37,12 +37,10 @@ export async function fetchImage(image: EnvironmentImage): Promise<void> {
 async function copyToDraft({ id, digest }: EnvironmentImage): Promise<void> {
   const manifest = await readStoredManifest(id);
   const copy = join(DRAFT, ENVIRONMENT_FILES.image);
-  await using source = await open(join(environmentStorePath(id), ENVIRONMENT_FILES.image)).catch(
-    ignoreMissing,
-  );
+  await using source = await open(join(storedPath(id), ENVIRONMENT_FILES.image)).catch(ignoreMissing);
   if (!source || manifest?.digest !== digest || (await copyWithDigest(source, copy)) !== digest)
     throw new Error(
-      `the image in ${environmentStorePath(id)} is missing or does not match its digest; change spec.revision to build it again, or import it again`,
+      `the image in ${storedPath(id)} is missing or does not match its digest; change spec.revision to build it again, or import it again`,
     );
   await writeJson(join(DRAFT, ENVIRONMENT_FILES.manifest), manifest);
   await recordVerified(manifest, await fingerprintOf(copy));

@@ -3,13 +3,15 @@ import { randomUUID } from "node:crypto";
 import { rename, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import {
+  CONDA_PLATFORMS,
   ENVIRONMENT_FILES,
   EnvironmentManifest,
   ENVIRONMENTS_STORE_DIRECTORY,
   environmentStorePath,
   STORAGE_MOUNT_POINT,
-  type EnvironmentsDesired,
+  type EnvironmentRemoval,
 } from "@cluster-os/api";
+import { imageArchitecture } from "@cluster-os/environments/node";
 import { digestOf, ignoreMissing, listDirectory, readJson, removeTrees } from "../drivers/files.ts";
 import { readMounts } from "../drivers/mounts.ts";
 
@@ -19,6 +21,11 @@ export const LOCKS_DIRECTORY = join(ENVIRONMENTS_STORE_DIRECTORY, "locks");
 /** The source of the placeholder that is mounted while the shared file system is not. */
 const PLACEHOLDER = "cluster-os-guard";
 const DAY_MS = 86_400_000;
+
+/** The directory with a version's image for this node's architecture. */
+export function storedPath(id: string): string {
+  return environmentStorePath(id, imageArchitecture());
+}
 
 export async function isStoreMounted(): Promise<boolean> {
   return (await readMounts()).some(
@@ -37,18 +44,17 @@ export function draftPath(): string {
 }
 
 export async function readStoredManifest(id: string): Promise<EnvironmentManifest | undefined> {
-  const manifest = await readJson(
-    join(environmentStorePath(id), ENVIRONMENT_FILES.manifest),
-    EnvironmentManifest,
-  );
-  return manifest?.id === id ? manifest : undefined;
+  const manifest = await readJson(join(storedPath(id), ENVIRONMENT_FILES.manifest), EnvironmentManifest);
+  return manifest?.id === id && manifest.platform === CONDA_PLATFORMS[imageArchitecture()]
+    ? manifest
+    : undefined;
 }
 
 /** Protects a stored version from earlier requests to remove it. Returns its manifest if the image is intact. */
 export async function claimStored(id: string): Promise<EnvironmentManifest | undefined> {
-  await utimes(environmentStorePath(id), new Date(), new Date()).catch(ignoreMissing);
+  await utimes(storedPath(id), new Date(), new Date()).catch(ignoreMissing);
   const manifest = await readStoredManifest(id);
-  const image = join(environmentStorePath(id), ENVIRONMENT_FILES.image);
+  const image = join(storedPath(id), ENVIRONMENT_FILES.image);
   if (!manifest || (await digestOf(image)) !== manifest.digest) return undefined;
   return { ...manifest, sizeBytes: (await stat(image)).size };
 }
@@ -61,8 +67,9 @@ export async function removeStored(path: string): Promise<void> {
 }
 
 /** Deletes retired versions, and what interrupted builds and imports left behind. */
-export async function cleanStore(retired: EnvironmentsDesired["remove"]): Promise<void> {
-  for (const { id, at } of retired) await removeIfOlder(environmentStorePath(id), Date.parse(at));
+export async function cleanStore(retired: readonly EnvironmentRemoval[]): Promise<void> {
+  for (const { id, at, architecture = imageArchitecture() } of retired)
+    await removeIfOlder(environmentStorePath(id, architecture), Date.parse(at));
   for (const name of await listDirectory(ENVIRONMENTS_STORE_DIRECTORY)) {
     if (name.startsWith("."))
       await removeIfOlder(join(ENVIRONMENTS_STORE_DIRECTORY, name), Date.now() - DAY_MS);

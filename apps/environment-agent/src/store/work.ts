@@ -5,7 +5,14 @@ import type { EnvironmentImage } from "@cluster-os/api";
 import { describeError, type Logger } from "@cluster-os/std";
 import { writeJson } from "../drivers/files.ts";
 import { localDirectory } from "../local/image.ts";
-import { readDesired, readStoreRecord, requestSync, STORE_RECORD_PATH, type StoreRecord } from "../state.ts";
+import {
+  readDesired,
+  readStoreRecord,
+  requestSync,
+  STORE_RECORD_PATH,
+  storeRemovalsOf,
+  type StoreRecord,
+} from "../state.ts";
 import { fetchImage } from "./fetch.ts";
 import { cleanStore, isStoreMounted } from "./store.ts";
 
@@ -28,7 +35,7 @@ export async function runStoreWork(logger: Logger): Promise<void> {
     await requestSync();
   }
   if (!(await isStoreMounted())) return;
-  const removed = (await readDesired())?.remove ?? [];
+  const removed = storeRemovalsOf(await readDesired());
   await cleanStore(removed);
   await writeJson(STORE_RECORD_PATH, { ...record, removed });
 }

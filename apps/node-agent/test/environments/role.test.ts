@@ -50,8 +50,8 @@ describe("the environments role", () => {
   const write = (path: string, value: object) => writeFile(join(root, path), JSON.stringify(value));
 
   /** Runs each loop once, and returns the errors. */
-  async function round(desired?: object): Promise<string> {
-    source.value = desired && { data: { [ENVIRONMENTS_DESIRED_KEY]: JSON.stringify(desired) } };
+  async function round(desired?: object, key: string = ENVIRONMENTS_DESIRED_KEY): Promise<string> {
+    source.value = desired && { data: { [key]: JSON.stringify(desired) } };
     const errors: unknown[] = [];
     for (const loop of role.loops())
       await loop.round(new AbortController().signal).catch((error) => errors.push(error));
@@ -102,6 +102,22 @@ describe("the environments role", () => {
     await round();
     expect(await round({ version: 2 })).to.contain("keeping the local copy");
     expect(await readFile(join(root, ENVIRONMENTS_DESIRED_PATH), "utf8")).to.contain(CURRENT);
+  });
+
+  it("on ARM64, ignores the images of amd64 and copies its own", async () => {
+    const { arch } = process;
+    Object.defineProperty(process, "arch", { value: "arm64" });
+    try {
+      expect(await round(DESIRED)).to.equal("");
+      expect([existsSync(join(root, ENVIRONMENTS_DESIRED_PATH)), role.isReadyForJobs()]).to.deep.equal([
+        false,
+        true,
+      ]);
+      await round(DESIRED, "arm64.desired.json");
+      expect(await readFile(join(root, ENVIRONMENTS_DESIRED_PATH), "utf8")).to.contain(CURRENT);
+    } finally {
+      Object.defineProperty(process, "arch", { value: arch });
+    }
   });
 
   it("wakes the agent once for each change, even if the disk cannot be written", async () => {

@@ -1,5 +1,10 @@
 import {
+  architectureOf,
+  ARCHITECTURES,
+  DEFAULT_ARCHITECTURE,
+  environmentVariantOf,
   hasMountedEnvironment,
+  type Architecture,
   type ClusterNodeObject,
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
@@ -7,21 +12,32 @@ import { compareText } from "@cluster-os/std";
 import type { NodeInfo } from "./node-info.ts";
 
 /** The version that a node needs to take jobs. Deleting an environment that cannot be mounted resumes the nodes. */
-export function requiredVersionOf({ metadata, status }: SoftwareEnvironmentObject): string | undefined {
-  return metadata.deletionTimestamp === undefined ? status?.id : undefined;
+function requiredVersionOf(
+  { metadata, status }: SoftwareEnvironmentObject,
+  architecture: Architecture,
+): string | undefined {
+  return metadata.deletionTimestamp === undefined
+    ? environmentVariantOf(status, architecture)?.id
+    : undefined;
+}
+
+/** The required version of each architecture. */
+export function requiredVersionsOf(environment: SoftwareEnvironmentObject): (string | undefined)[] {
+  return ARCHITECTURES.map((architecture) => requiredVersionOf(environment, architecture));
 }
 
 /** The old versions that unfinished jobs name. As with defaults, those of a deleted environment are not required. */
 export function oldVersionsInUse(
   nodeInfos: readonly Pick<NodeInfo, "isReady" | "slurm">[],
   environments: readonly SoftwareEnvironmentObject[],
+  architecture: Architecture = DEFAULT_ARCHITECTURE,
 ): string[] {
   const used = nodeInfos.flatMap(({ isReady, slurm }) =>
     isReady ? (slurm?.controller?.jobEnvironments ?? []) : [],
   );
   return environments
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .flatMap(({ status }) => status?.versions ?? [])
+    .flatMap(({ status }) => environmentVariantOf(status, architecture)?.versions ?? [])
     .filter(({ id, state }) => state === "Old" && used.includes(id))
     .map(({ id }) => id)
     .toSorted(compareText);
@@ -29,14 +45,16 @@ export function oldVersionsInUse(
 
 /** On a node without the environment, a job's tasks would silently run the system's programs instead. */
 export function environmentProblemOf(
-  { status }: ClusterNodeObject,
+  node: ClusterNodeObject,
   environments: readonly SoftwareEnvironmentObject[],
   oldVersions: readonly string[],
 ): string | undefined {
+  const { status } = node;
   const [missing] = environments
     .filter((environment) => {
-      const id = requiredVersionOf(environment);
-      return id !== undefined && !hasMountedEnvironment(status?.environments, id);
+      if (!status?.environments) return requiredVersionsOf(environment).some((one) => one !== undefined);
+      const id = requiredVersionOf(environment, architectureOf(node) ?? DEFAULT_ARCHITECTURE);
+      return id !== undefined && !hasMountedEnvironment(status.environments, id);
     })
     .map(({ metadata }) => metadata.name)
     .toSorted(compareText);

@@ -4,14 +4,14 @@ import { compareText } from "@cluster-os/std";
 import { servingNodes } from "./nodes.ts";
 import { liveEnvironment, type Observed } from "./observed.ts";
 import type { Attempt, EnvironmentRecord, Failure } from "./records.ts";
-import { hashOf } from "./source.ts";
+import { hashOf, type Source } from "./source.ts";
 
 const RETRY_DELAYS_MS = [10_000, 30_000, 120_000];
 export const MAX_ATTEMPTS = RETRY_DELAYS_MS.length + 1;
 const NODE_LOST_MS = 30_000;
 const START_TIMEOUT_MS = 300_000;
 const BUILD_TIMEOUT_HOURS = 12;
-// These two limits keep the ConfigMap below 1 MiB.
+// These two limits keep the ConfigMap below 1 MiB. The architectures share them.
 const MAX_PARALLEL_BUILDS = 3;
 const MAX_FAILURE_LENGTH = 4096;
 
@@ -37,9 +37,15 @@ export function followBuild(record: EnvironmentRecord, observed: Observed): Envi
       ],
     };
   }
-  if (attempt.settingsKey !== hashOf(observed.settings.build)) return idle;
+  if (attempt.settingsKey !== settingsKeyOf(record.name, observed)) return idle;
   const current = { ...attempt, isAcknowledged: attempt.isAcknowledged || report !== undefined };
   return { ...idle, attempt: { ...current, failure: attempt.failure ?? failureOf(current, observed) } };
+}
+
+/** A change repeats an unfinished build. */
+function settingsKeyOf(name: string, observed: Observed): string {
+  const retry = liveEnvironment(observed, name)?.object.spec.retry;
+  return hashOf(observed.settings.build, ...(retry === undefined ? [] : [retry]));
 }
 
 function failureOf(attempt: Attempt, observed: Observed): Failure | undefined {
@@ -50,9 +56,10 @@ function failureOf(attempt: Attempt, observed: Observed): Failure | undefined {
     const unreported = unreportedFailureOf(attempt, observed);
     return unreported && { ...unreported, stage: report?.stage, retryAt };
   }
+  const maxLength = MAX_FAILURE_LENGTH / observed.present.length;
   return {
     reason: Condition.shape.reason.safeParse(report.reason).data ?? "BuildFailed",
-    message: (report.message ?? "The node gave no reason.").slice(0, MAX_FAILURE_LENGTH).toWellFormed(),
+    message: (report.message ?? "The node gave no reason.").slice(0, maxLength).toWellFormed(),
     stage: report.stage,
     retryAt: report.transient === true ? retryAt : undefined,
   };
@@ -78,20 +85,24 @@ export function nextAttempt(
   all: readonly EnvironmentRecord[],
   observed: Observed,
 ): Attempt | string | undefined {
-  const { now, settings } = observed;
+  const { now } = observed;
   const source = liveEnvironment(observed, name)?.source;
-  const sourceKey = source?.key;
-  if (sourceKey === undefined || sourceKey === built?.sourceKey) return undefined;
+  if (source?.key === undefined || source.key === built?.sourceKey) return undefined;
+  const sourceKey = source.key;
   if (attempt && now < (attempt.failure?.retryAt ?? Infinity)) return undefined;
   const earlierNodes = attempt ? [...attempt.earlierNodes, attempt.node] : [];
-  const choice = chooseNode(earlierNodes, source?.needsSources === true, all, observed);
+  const version = chooseVersionId(name, source, observed);
+  if (typeof version === "string") return version;
+  const needs = { sources: source.needsSources === true, id: version.versionId !== undefined };
+  const choice = chooseNode(earlierNodes, needs, all, observed);
   if (typeof choice === "string") return choice;
-  const settingsKey = hashOf(settings.build);
+  const settingsKey = settingsKeyOf(name, observed);
   const id = hashOf(name, sourceKey, settingsKey, now);
   return {
     id,
     sourceKey,
     settingsKey,
+    ...version,
     node: choice.name,
     earlierNodes,
     startedAt: now,
@@ -99,12 +110,29 @@ export function nextAttempt(
   };
 }
 
+/** Gives all architectures one ID, and therefore one prefix. Without an ID, the builder uses the hash of the lock. */
+function chooseVersionId(
+  name: string,
+  { key, sharedId }: Source,
+  { foreign, present }: Observed,
+): Pick<Attempt, "versionId"> | string {
+  if (sharedId === undefined) return {};
+  for (const { built, attempt } of foreign.filter((record) => record.name === name)) {
+    if (built && built.sourceKey === key) return { versionId: built.id };
+    if (attempt && attempt.sourceKey === key && !attempt.failure)
+      return attempt.versionId === undefined
+        ? `Waiting for the build on node ${attempt.node}, which determines the version's ID.`
+        : { versionId: attempt.versionId };
+  }
+  return present.length > 1 ? { versionId: sharedId } : {};
+}
+
 /** Prefers nodes that have not failed this build, and then the most memory, which solving needs. */
 function chooseNode(
   earlierNodes: readonly string[],
-  needsSources: boolean,
+  needs: { readonly sources: boolean; readonly id: boolean },
   all: readonly EnvironmentRecord[],
-  { nodes }: Observed,
+  { nodes, present }: Observed,
 ): { readonly name: string } | string {
   const busy = all.flatMap(({ attempt }) => (attempt && !attempt.failure ? [attempt.node] : []));
   if (all.flatMap(({ versions }) => versions).length + busy.length >= MAX_ENVIRONMENT_VERSIONS)
@@ -114,7 +142,9 @@ function chooseNode(
   const able = servingNodes(nodes).filter(({ hasStorage }) => hasStorage);
   if (able.length === 0)
     return "Waiting for a ready node that has mounted the shared file system. See `cluster-os status`.";
-  const suitable = able.filter(({ report }) => !needsSources || report?.buildsSources === true);
+  const upgraded = able.filter(({ acceptsId }) => !needs.id || acceptsId === true);
+  if (upgraded.length === 0) return "No ready node supports several architectures yet. Finish the upgrade.";
+  const suitable = upgraded.filter(({ report }) => !needs.sources || report?.buildsSources === true);
   if (suitable.length === 0)
     return "No ready node supports source packages, local packages or constraints yet. Finish the upgrade.";
   const [node] = suitable
@@ -125,7 +155,7 @@ function chooseNode(
         b.memoryBytes - a.memoryBytes ||
         compareText(a.name, b.name),
     );
-  return node && busy.length < MAX_PARALLEL_BUILDS
+  return node && busy.length < MAX_PARALLEL_BUILDS / present.length
     ? node
     : "Waiting for another environment's build to finish.";
 }

@@ -1,11 +1,13 @@
 /** Read-only volumes. A claim is bound to one version, and keeps it for as long as the claim exists. */
 import {
+  DEFAULT_ARCHITECTURE,
   ENVIRONMENT_CLAIM_ANNOTATION,
   ENVIRONMENT_STORAGE_CLASS,
   ENVIRONMENTS_LABEL,
   ENVIRONMENTS_LABEL_VALUE,
   environmentVolumePath,
   MANAGED_BY,
+  type Architecture,
 } from "@cluster-os/api";
 import {
   ASSIGNED_PROVISIONER,
@@ -15,10 +17,12 @@ import {
   type Volume,
 } from "../volumes/objects.ts";
 import type { Notice, VolumeAction } from "../volumes/plan.ts";
-import type { Binding } from "./observed.ts";
-import { isOffered, type EnvironmentRecord } from "./records.ts";
+import { hasNodes, type ArchitecturePlan } from "./architectures.ts";
+import { liveEnvironment, type Binding } from "./observed.ts";
+import { isBuilding, isOffered, type EnvironmentRecord } from "./records.ts";
 
 const PROVISIONER = "cluster-os.dev/environment";
+const ARCHITECTURE_LABEL = "kubernetes.io/arch";
 
 export const STORAGE_CLASS: StorageClass = {
   apiVersion: "storage.k8s.io/v1",
@@ -42,11 +46,10 @@ export function bindingsOf(volumes: readonly Volume[]): Binding[] {
   });
 }
 
-/** `records` has the environments that are not being deleted. */
 export function planClaims(
   claims: readonly Claim[],
   volumes: readonly Volume[],
-  records: readonly EnvironmentRecord[],
+  plans: readonly ArchitecturePlan[],
 ): { readonly actions: readonly VolumeAction[]; readonly notices: readonly Notice[] } {
   const actions = volumes
     .filter(
@@ -56,7 +59,7 @@ export function planClaims(
   const notices: Notice[] = [];
   const existing = new Set(volumes.map(({ metadata }) => metadata.name));
   for (const claim of claims.filter((one) => isPending(one) && !existing.has(volumeNameOf(one)))) {
-    const volume = unsupportedPartOf(claim) ?? provide(claim, records);
+    const volume = unsupportedPartOf(claim) ?? provide(claim, plans);
     if (typeof volume === "string")
       notices.push({ claim, type: "Warning", reason: "ProvisioningFailed", note: volume });
     else actions.push({ kind: "create-volume", claim, volume });
@@ -81,22 +84,44 @@ function unsupportedPartOf({ spec }: Claim): string | undefined {
 }
 
 /** Returns the claim's volume, or why there is none. */
-function provide(claim: Claim, records: readonly EnvironmentRecord[]): Volume | string {
+function provide(claim: Claim, plans: readonly ArchitecturePlan[]): Volume | string {
   const wanted = claim.metadata.annotations?.[ENVIRONMENT_CLAIM_ANNOTATION] ?? claim.metadata.name;
   const [name = "", pinned] = wanted.slice(0, 128).split("/");
-  const record = records.find((one) => one.name === name);
-  if (!record)
+  const records = plans
+    .filter(hasNodes)
+    .flatMap(({ records: { environments }, observed }) =>
+      environments
+        .filter((one) => one.name === name && liveEnvironment(observed, name))
+        .map((record) => ({ ...record, architecture: observed.architecture })),
+    );
+  if (records.length === 0)
     return `There is no SoftwareEnvironment ${JSON.stringify(name)}, or it is being deleted. Create it, or name another one in the claim's annotation ${ENVIRONMENT_CLAIM_ANNOTATION}.`;
-  const version = record.versions.find((one) => one.id === (pinned ?? record.default) && isOffered(one));
-  if (version) return volumeFor(claim, name, version.id);
+  const id = pinned ?? records.find(isExpected)?.default;
+  const architectures = records
+    .filter(({ versions }) => versions.some((one) => one.id === id && isOffered(one)))
+    .map(({ architecture }) => architecture);
+  const isOnlyX86 = plans.every(({ observed }) => observed.architecture === DEFAULT_ARCHITECTURE);
+  if (id !== undefined && architectures.length > 0)
+    return volumeFor(claim, name, id, isOnlyX86 ? undefined : architectures);
   const problem =
     pinned === undefined ? "is not ready yet" : `does not offer version ${JSON.stringify(pinned)}`;
   return `The environment ${name} ${problem}. See \`kubectl describe softwareenvironment ${name}\`.`;
 }
 
-function volumeFor(claim: Claim, environment: string, id: string): Volume {
+/** Whether the architecture has a version or is building one. A claim waits for the first such architecture. */
+function isExpected({ versions, attempt }: EnvironmentRecord): boolean {
+  return versions.length > 0 || isBuilding(attempt);
+}
+
+function volumeFor(
+  claim: Claim,
+  environment: string,
+  id: string,
+  architectures: Architecture[] | undefined,
+): Volume {
   const { namespace, name, uid } = claim.metadata;
   const isMounted = { key: ENVIRONMENTS_LABEL, operator: "In", values: [ENVIRONMENTS_LABEL_VALUE] };
+  const hasImage = architectures ? [{ key: ARCHITECTURE_LABEL, operator: "In", values: architectures }] : [];
   return {
     apiVersion: "v1",
     kind: "PersistentVolume",
@@ -111,7 +136,7 @@ function volumeFor(claim: Claim, environment: string, id: string): Volume {
       claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid },
       // Kubernetes does not enforce the access mode. The file systems at this path are themselves read-only.
       hostPath: { path: environmentVolumePath(id), type: "Directory" },
-      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [isMounted] }] } },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [isMounted, ...hasImage] }] } },
       persistentVolumeReclaimPolicy: "Delete",
       storageClassName: claim.spec.storageClassName ?? ENVIRONMENT_STORAGE_CLASS,
       volumeMode: "Filesystem",

@@ -1,6 +1,7 @@
-import type { SoftwareEnvironmentObject } from "@cluster-os/api";
+import type { Architecture, SoftwareEnvironmentObject } from "@cluster-os/api";
 import type { Timeouts } from "@cluster-os/std";
 import type { EnvironmentNode } from "./nodes.ts";
+import type { EnvironmentRecord } from "./records.ts";
 import type { Settings, Source } from "./source.ts";
 import type { HostPod, Jobs } from "./usage.ts";
 
@@ -16,9 +17,8 @@ export interface Binding {
   readonly id: string;
 }
 
-/** The input of every decision. Jobs and pods are undefined when they are unknown. */
-export interface Observed {
-  readonly environments: readonly Environment[];
+/** Jobs and pods are undefined when they are unknown. */
+interface Shared {
   readonly settings: Settings;
   readonly nodes: readonly EnvironmentNode[];
   readonly jobs: Jobs | undefined;
@@ -27,6 +27,21 @@ export interface Observed {
   /** Milliseconds of the wall clock. */
   readonly now: number;
   readonly timeouts: Timeouts;
+}
+
+export interface ObservedCluster extends Shared {
+  readonly objects: readonly SoftwareEnvironmentObject[];
+  readonly sourceOf: (object: SoftwareEnvironmentObject, architecture: Architecture) => Source;
+}
+
+/** The input of every decision for one architecture. `nodes` has only its nodes. */
+export interface Observed extends Shared {
+  readonly architecture: Architecture;
+  readonly environments: readonly Environment[];
+  /** The architectures of the nodes that have the package cluster-os-environments. */
+  readonly present: readonly Architecture[];
+  /** The records of the other architectures. */
+  readonly foreign: readonly EnvironmentRecord[];
 }
 
 /** Returns the environment of that name, unless it is deleted or being deleted. */

@@ -9,10 +9,10 @@ import type { Informer } from "@cluster-os/kube";
 import { compareText } from "@cluster-os/std";
 import type { WorkspaceContext } from "../context.ts";
 import { PODS } from "../volumes/objects.ts";
+import type { StoredRecords } from "./architectures.ts";
 import { bindingsOf } from "./claims.ts";
 import { environmentNodeOf } from "./nodes.ts";
-import type { Environment, Observed } from "./observed.ts";
-import type { Records } from "./records.ts";
+import type { ObservedCluster } from "./observed.ts";
 import { settingsOf, sourceOf, type Settings, type Source } from "./source.ts";
 import { hostPodOf, jobsOf, type HostPod } from "./usage.ts";
 import { SETTLE_MS } from "./versions.ts";
@@ -37,19 +37,19 @@ export class Observer {
     this.#informers = informers;
   }
 
-  async observe(records: Records, signal: AbortSignal): Promise<Observed> {
+  async observe(records: StoredRecords, signal: AbortSignal): Promise<ObservedCluster> {
     const { clusterNodes, volumes, clock, timeouts } = this.#context;
     const { configurations, slurmClusters } = this.#informers;
     // Pods matter only while a version is due to go, so they are listed then and not watched.
-    const isDue = records.environments.some(({ versions }) =>
-      versions.some((one) => one.retirement?.lastJobId !== undefined),
-    );
+    const isDue = [...records.values()]
+      .flatMap(({ environments }) => environments)
+      .some(({ versions }) => versions.some((one) => one.retirement?.lastJobId !== undefined));
     const pods = isDue ? await this.#listPods(signal) : undefined;
     const settings = settingsOf(configurations.store.get(CLUSTER_CONFIGURATION_NAME)?.spec);
     const nodes = clusterNodes.store.list();
     const hasController = slurmClusters.store.list().some(({ status }) => status?.activeController);
     return {
-      environments: this.#readEnvironments(settings),
+      ...this.#readEnvironments(settings),
       settings,
       nodes: nodes.map(environmentNodeOf).toSorted((a, b) => compareText(a.name, b.name)),
       jobs: jobsOf(nodes, hasController),
@@ -60,8 +60,8 @@ export class Observer {
     };
   }
 
-  /** Parses each file once for each generation. */
-  #readEnvironments(settings: Settings): Environment[] {
+  /** Parses each file once for each generation and architecture. */
+  #readEnvironments(settings: Settings): Pick<ObservedCluster, "objects" | "sourceOf"> {
     const known = this.#sources;
     this.#sources = new Map();
     // One that the operator has adopted has its finalizer. Hiding that one would retire its versions.
@@ -70,12 +70,16 @@ export class Observer {
       .filter(
         ({ metadata }) => metadata.finalizers ?? !metadata.annotations?.[ENVIRONMENT_RESTORING_ANNOTATION],
       );
-    return objects.map((object) => {
-      const key = JSON.stringify([object.metadata.uid, object.metadata.generation, settings.defaultChannels]);
-      const source = known.get(key) ?? sourceOf(object, settings);
-      this.#sources.set(key, source);
-      return { object, source };
-    });
+    return {
+      objects,
+      sourceOf: (object, architecture) => {
+        const { uid, generation } = object.metadata;
+        const key = JSON.stringify([uid, generation, settings.defaultChannels, architecture]);
+        const source = this.#sources.get(key) ?? known.get(key) ?? sourceOf(object, settings, architecture);
+        this.#sources.set(key, source);
+        return source;
+      },
+    };
   }
 
   async #listPods(signal: AbortSignal): Promise<readonly HostPod[]> {

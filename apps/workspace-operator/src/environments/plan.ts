@@ -1,8 +1,10 @@
-/** One step for all environments: the next records, and the desired state that follows from them. */
+/** One step for all environments of one architecture: the next records, and the desired state that follows from them. */
 import {
+  environmentVariantOf,
   findCondition,
   MAX_ENVIRONMENT_VERSIONS,
   MAX_ENVIRONMENTS,
+  type Architecture,
   type EnvironmentsDesired,
 } from "@cluster-os/api";
 import { followBuild, nextAttempt, reportOf } from "./builds.ts";
@@ -13,7 +15,7 @@ import { moveDefault, retireVersions } from "./versions.ts";
 export function planRecords(previous: Records, observed: Observed): Records {
   const added = observed.environments
     .filter(({ object }) => !previous.environments.some(({ name }) => name === object.metadata.name))
-    .map((environment) => firstRecord(environment, previous))
+    .map((environment) => firstRecord(environment, previous, observed.architecture))
     .toSorted((a, b) => b.versions.length - a.versions.length);
   const known = [...previous.environments, ...added].slice(0, MAX_ENVIRONMENTS);
   const moved = withStoredDigests(known, observed).map((one) =>
@@ -46,11 +48,16 @@ function idsOf(records: readonly EnvironmentRecord[]): string[] {
 }
 
 /** Empty for a new environment. If the ConfigMap was deleted, the status still has the versions. */
-function firstRecord({ object, source }: Environment, { removed }: Records): EnvironmentRecord {
-  const { metadata, status: { id, solution, conditions, versions = [] } = {} } = object;
-  const ready = findCondition(conditions, "Ready");
-  const sourceKey =
-    ready?.status === "True" && ready.observedGeneration === metadata.generation ? source.key : undefined;
+function firstRecord(
+  { object, source }: Environment,
+  { removed }: Records,
+  architecture: Architecture,
+): EnvironmentRecord {
+  const { metadata, status } = object;
+  const { id, solution, stage, versions = [] } = environmentVariantOf(status, architecture) ?? {};
+  const ready = findCondition(status?.conditions, "Ready");
+  const isReady = status?.architectures ? stage === "Ready" : ready?.status === "True";
+  const sourceKey = isReady && ready?.observedGeneration === metadata.generation ? source.key : undefined;
   return {
     name: metadata.name,
     built: sourceKey !== undefined && id !== undefined ? { sourceKey, id, solution } : undefined,
@@ -100,7 +107,10 @@ export function desiredOf({ environments, removed }: Records, observed: Observed
     builds: environments.flatMap(({ name, attempt }) => {
       const input = liveEnvironment(observed, name)?.source.input;
       if (!attempt || attempt.failure || !input) return [];
-      return { id: attempt.id, name, node: attempt.node, ...input, settings: observed.settings.build };
+      const { id, node, versionId } = attempt;
+      const assigned = versionId !== undefined &&
+        input.request && { request: { ...input.request, id: versionId } };
+      return { id, name, node, ...input, ...assigned, settings: observed.settings.build };
     }),
     remove: removed,
   };

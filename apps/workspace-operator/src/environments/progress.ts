@@ -17,7 +17,7 @@ export interface Progress {
 const MAX_NAMED_NODES = 3;
 
 export function progressOf(
-  { object: { metadata }, source }: Environment,
+  { object: { metadata, spec }, source }: Environment,
   records: Records,
   observed: Observed,
 ): Progress {
@@ -27,8 +27,14 @@ export function progressOf(
     return { stage: "Failed", reason: "TooManyEnvironments", message, met: [] };
   }
   if (metadata.deletionTimestamp !== undefined) return deletionProgress(record, observed);
-  if (source.problem !== undefined)
-    return { stage: "Failed", reason: "InvalidFile", message: source.problem, met: [] };
+  if (!observed.present.includes(observed.architecture)) {
+    const message = `The cluster has no ${observed.architecture} node.`;
+    return { stage: "Unused", reason: "NoNodes", message, met: [] };
+  }
+  if (source.problem !== undefined) {
+    const reason = spec.file === undefined ? "NotImported" : "InvalidFile";
+    return { stage: "Failed", reason, message: source.problem, met: [] };
+  }
   const id = targetOf(record, observed);
   if (id !== undefined) return distributionProgress(record, id, observed);
   const wait = nextAttempt(record, records.environments, observed);

@@ -1,13 +1,17 @@
 /** Applies the decisions: publishes the desired state, and then writes statuses and volumes. */
 import { isDeepStrictEqual } from "node:util";
 import {
+  ARCHITECTURES,
+  DEFAULT_ARCHITECTURE,
   ENVIRONMENT_STORAGE_CLASS,
   ENVIRONMENTS_CONFIG_MAP,
   ENVIRONMENTS_DESIRED_KEY,
+  environmentsKeyFor,
   MANAGED_BY,
   NAMESPACE,
   parseStorageJson,
   SoftwareEnvironment,
+  type Architecture,
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
 import {
@@ -27,12 +31,13 @@ import { z } from "zod";
 import type { WorkspaceContext } from "../context.ts";
 import { STORAGE_CLASSES } from "../volumes/objects.ts";
 import { applyAction, createNotifier } from "../volumes/provisioner.ts";
+import { desiredFor, planArchitectures, type ArchitecturePlan, type StoredRecords } from "./architectures.ts";
 import { planClaims, STORAGE_CLASS } from "./claims.ts";
-import { liveEnvironment, type Environment, type Observed } from "./observed.ts";
+import { statusEvents } from "./events.ts";
+import { liveEnvironment } from "./observed.ts";
 import type { Observer } from "./observer.ts";
-import { desiredOf, planRecords } from "./plan.ts";
-import { hasDeadline, NO_RECORDS, Records, RECORDS_KEY } from "./records.ts";
-import { statusEvents, statusOf } from "./status.ts";
+import { hasDeadline, Records, RECORDS_KEY } from "./records.ts";
+import { statusOf } from "./status.ts";
 
 export const SOFTWARE_ENVIRONMENTS = resourceOfDefinition<SoftwareEnvironmentObject>(SoftwareEnvironment);
 const FINALIZER = "cluster-os.dev/environment-in-use";
@@ -42,6 +47,23 @@ const RECHECK_MS = 5000;
 
 /** A cache was behind. The change that it missed starts another reconcile. */
 const ignoreOutdated = when(({ status }) => status === 404 || status === 409, undefined);
+
+function readRecords(stored: ConfigMap | undefined): StoredRecords {
+  const found = new Map<Architecture, Records>();
+  for (const architecture of stored ? ARCHITECTURES : []) {
+    const text = stored?.data?.[environmentsKeyFor(RECORDS_KEY, architecture)];
+    if (text === undefined && architecture !== DEFAULT_ARCHITECTURE) continue;
+    const value = parseStorageJson(text ?? "", z.unknown());
+    rejectNewerFormat(`the ConfigMap ${keyOf(CONFIG_MAP)}`, value);
+    const records = Records.safeParse(value).data;
+    if (!records)
+      throw new Error(
+        `cannot read the ConfigMap ${keyOf(CONFIG_MAP)}; delete it, and it is restored from the SoftwareEnvironments`,
+      );
+    found.set(architecture, records);
+  }
+  return found;
+}
 
 export class EnvironmentsReconciler {
   readonly #context: WorkspaceContext;
@@ -60,29 +82,24 @@ export class EnvironmentsReconciler {
 
   async reconcile(signal: AbortSignal): Promise<Outcome> {
     const stored = await this.#read(signal);
-    const value = stored ? parseStorageJson(stored.data?.[RECORDS_KEY] ?? "", z.unknown()) : NO_RECORDS;
-    rejectNewerFormat(`the ConfigMap ${keyOf(CONFIG_MAP)}`, value);
-    const previous = Records.safeParse(value).data;
-    if (!previous)
-      throw new Error(
-        `cannot read the ConfigMap ${keyOf(CONFIG_MAP)}; delete it, and it is restored from the SoftwareEnvironments`,
-      );
-    const observed = await this.#observer.observe(previous, signal);
-    const records = planRecords(previous, observed);
-    if (!(await this.#publish(stored, records, observed, signal))) return again(RECHECK_MS);
+    const previous = readRecords(stored);
+    const cluster = await this.#observer.observe(previous, signal);
+    const plans = planArchitectures(previous, cluster);
+    if (!(await this.#publish(stored, plans, signal))) return again(RECHECK_MS);
     // One write that fails must not hold up the others.
     const errors: unknown[] = [];
     const writes = [
-      ...observed.environments.map((one) => () => this.#writeEnvironment(one, records, observed, signal)),
-      ...this.#volumeWrites(records, observed, signal),
+      ...cluster.objects.map((one) => () => this.#writeEnvironment(one, plans, signal)),
+      ...this.#volumeWrites(plans, signal),
     ];
     for (const write of writes)
       await write()
         .catch(ignoreOutdated)
         .catch((error: unknown) => errors.push(error));
     if (errors.length > 0) throw errors[0];
-    if (records.environments.length === 0) return DONE;
-    return again(records.environments.some(hasDeadline) ? RECHECK_MS : RESYNC_MS);
+    const environments = plans.flatMap(({ records }) => records.environments);
+    if (environments.length === 0) return DONE;
+    return again(environments.some(hasDeadline) ? RECHECK_MS : RESYNC_MS);
   }
 
   async #read(signal: AbortSignal): Promise<ConfigMap | undefined> {
@@ -94,17 +111,21 @@ export class EnvironmentsReconciler {
   /** Returns false if the ConfigMap has changed since it was read. */
   async #publish(
     stored: ConfigMap | undefined,
-    records: Records,
-    observed: Observed,
+    plans: readonly ArchitecturePlan[],
     signal: AbortSignal,
   ): Promise<boolean> {
     const { client } = this.#context;
-    const data = {
-      [ENVIRONMENTS_DESIRED_KEY]: JSON.stringify(desiredOf(records, observed)),
+    const data: Record<string, string> = {};
+    for (const plan of plans) {
+      const { architecture } = plan.observed;
+      data[environmentsKeyFor(ENVIRONMENTS_DESIRED_KEY, architecture)] = JSON.stringify(
+        desiredFor(plan, plans),
+      );
       // Parsing puts the keys in a fixed order.
-      [RECORDS_KEY]: JSON.stringify(Records.parse(records)),
-    };
-    if (stored ? isDeepStrictEqual(stored.data, data) : records.environments.length === 0) return true;
+      data[environmentsKeyFor(RECORDS_KEY, architecture)] = JSON.stringify(Records.parse(plan.records));
+    }
+    const isEmpty = plans.every(({ records }) => records.environments.length === 0);
+    if (stored ? isDeepStrictEqual(stored.data, data) : isEmpty) return true;
     const write = stored
       ? client.replace(RESOURCES.configMap, { ...stored, data }, { signal })
       : client.create(
@@ -117,17 +138,16 @@ export class EnvironmentsReconciler {
   }
 
   async #writeEnvironment(
-    environment: Environment,
-    records: Records,
-    observed: Observed,
+    observed: SoftwareEnvironmentObject,
+    plans: readonly ArchitecturePlan[],
     signal: AbortSignal,
   ): Promise<void> {
     const { client, events } = this.#context;
-    const status = statusOf(environment, records, observed);
-    let { object } = environment;
+    const status = statusOf(observed.metadata.name, plans);
+    let object = observed;
     if (object.metadata.deletionTimestamp === undefined)
       object = await addFinalizer(client, SOFTWARE_ENVIRONMENTS, object, FINALIZER, { signal });
-    else if (status.versions?.length === 0)
+    else if ((status.architectures ?? [status]).every(({ versions }) => versions?.length === 0))
       return removeFinalizer(client, SOFTWARE_ENVIRONMENTS, object, FINALIZER, { signal });
     if (isDeepStrictEqual(object.status, status)) return;
     await client.replace(SOFTWARE_ENVIRONMENTS, { ...object, status }, { subresource: "status", signal });
@@ -135,10 +155,12 @@ export class EnvironmentsReconciler {
       events.record(object, { ...event, action: "Reconcile" });
   }
 
-  #volumeWrites(records: Records, observed: Observed, signal: AbortSignal): (() => Promise<unknown>)[] {
+  #volumeWrites(plans: readonly ArchitecturePlan[], signal: AbortSignal): (() => Promise<unknown>)[] {
     const { client, claims, volumes, storageClasses } = this.#context;
-    const live = records.environments.filter(({ name }) => liveEnvironment(observed, name));
-    const { actions, notices } = planClaims(claims.store.list(), volumes.store.list(), live);
+    const live = plans.flatMap(({ records, observed }) =>
+      records.environments.filter(({ name }) => liveEnvironment(observed, name)),
+    );
+    const { actions, notices } = planClaims(claims.store.list(), volumes.store.list(), plans);
     this.#notify(notices);
     const writes = actions.map((action) => () => applyAction(this.#context, action, signal));
     if (live.length > 0 && !storageClasses.store.get(ENVIRONMENT_STORAGE_CLASS))

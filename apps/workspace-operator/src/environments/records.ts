@@ -37,6 +37,8 @@ const Attempt = z.object({
   id: EnvironmentId,
   sourceKey: z.string(),
   settingsKey: z.string(),
+  /** The ID that the version must get, because other architectures share it. */
+  versionId: EnvironmentId.optional(),
   node: z.string(),
   earlierNodes: z.array(z.string()),
   startedAt: Time,
@@ -72,10 +74,14 @@ export function isOffered({ isPublished, retirement }: Version): boolean {
   return isPublished && retirement?.phase !== "withdrawn";
 }
 
+/** Whether the attempt is running, or another one follows. */
+export function isBuilding(attempt: Attempt | undefined): boolean {
+  return attempt !== undefined && (!attempt.failure || attempt.failure.retryAt !== undefined);
+}
+
 /** Whether the passing of time alone can change the record. */
 export function hasDeadline({ attempt, versions }: EnvironmentRecord): boolean {
-  const isBuilding = attempt !== undefined && (!attempt.failure || attempt.failure.retryAt !== undefined);
-  return isBuilding || versions.some(({ retirement }) => retirement !== undefined);
+  return isBuilding(attempt) || versions.some(({ retirement }) => retirement !== undefined);
 }
 
 export function defaultVersionOf(record: EnvironmentRecord): Version | undefined {

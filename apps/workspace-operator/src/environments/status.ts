@@ -1,4 +1,5 @@
 import {
+  DEFAULT_ARCHITECTURE,
   environmentPrefix,
   environmentStorePath,
   findCondition,
@@ -6,10 +7,13 @@ import {
   setCondition,
   SOFTWARE_ENVIRONMENT_CONDITIONS,
   storageSizeText,
+  type Architecture,
   type Condition,
+  type EnvironmentVariant,
   type SoftwareEnvironmentObject,
   type SoftwareEnvironmentStatus,
 } from "@cluster-os/api";
+import { hasNodes, type ArchitecturePlan } from "./architectures.ts";
 import { reportOf } from "./builds.ts";
 import { servingNodes } from "./nodes.ts";
 import type { Environment, Observed } from "./observed.ts";
@@ -18,7 +22,49 @@ import { progressOf, type Progress } from "./progress.ts";
 import { defaultVersionOf, type EnvironmentRecord, type Records } from "./records.ts";
 import { targetOf, whyKept } from "./versions.ts";
 
-export function statusOf(
+/** Combines the states of the architectures. One that has failed does not hide one that works. */
+export function statusOf(name: string, plans: readonly ArchitecturePlan[]): SoftwareEnvironmentStatus {
+  const states = plans
+    .filter((plan) => hasNodes(plan) || plan.records.environments.some((one) => one.name === name))
+    .flatMap((plan) =>
+      plan.observed.environments
+        .filter(({ object }) => object.metadata.name === name)
+        .map((environment) => ({
+          architecture: plan.observed.architecture,
+          isUsed: hasNodes(plan),
+          status: architectureStatusOf(environment, plan.records, plan.observed),
+        })),
+    );
+  const used = states.filter(({ isUsed }) => isUsed);
+  const main = (used.find(({ status }) => status.stage !== "Failed") ?? used[0])?.status ?? {};
+  if (states.every(({ architecture }) => architecture === DEFAULT_ARCHITECTURE)) return main;
+  const notes = used.flatMap(({ architecture, status }) =>
+    (status.notes ?? []).map((note) =>
+      used.every((one) => one.status.notes?.includes(note)) ? note : `${architecture}: ${note}`,
+    ),
+  );
+  const architectures = states.map(({ architecture, status }) => variantOf(architecture, status));
+  return { ...main, notes: [...new Set(notes)], architectures };
+}
+
+function variantOf(architecture: Architecture, status: SoftwareEnvironmentStatus): EnvironmentVariant {
+  const { stage = "Pending", message, id, nodes, buildNode, solution, versions } = status;
+  const distributed = findCondition(status.conditions, "Distributed");
+  // An undefined field would differ from the stored status in every comparison.
+  return {
+    architecture,
+    stage,
+    message,
+    versions,
+    ...(distributed?.status === "False" && { reason: distributed.reason }),
+    ...(id !== undefined && { id }),
+    ...(nodes !== undefined && { nodes }),
+    ...(buildNode !== undefined && { buildNode }),
+    ...(solution && { solution }),
+  };
+}
+
+function architectureStatusOf(
   environment: Environment,
   records: Records,
   observed: Observed,
@@ -35,7 +81,7 @@ export function statusOf(
       digest: current.digest,
       size: storageSizeText(current.sizeBytes),
       prefix: environmentPrefix(current.id),
-      storePath: environmentStorePath(current.id),
+      storePath: environmentStorePath(current.id, observed.architecture),
       kernel: offersKernel(record, observed),
     }),
     ...newestOf(record, observed),
@@ -100,36 +146,4 @@ function conditionsOf(
       ),
     status?.conditions ?? [],
   );
-}
-
-export interface StatusEvent {
-  readonly type: "Normal" | "Warning";
-  readonly reason: string;
-  readonly note: string;
-}
-
-export function statusEvents(
-  before: SoftwareEnvironmentStatus,
-  after: SoftwareEnvironmentStatus,
-): StatusEvent[] {
-  const events: StatusEvent[] = [];
-  const add = (reason: string, note: string): number => events.push({ type: "Normal", reason, note });
-  const idsOf = ({ versions = [] }: SoftwareEnvironmentStatus): Set<string> =>
-    new Set(versions.map(({ id }) => id));
-  const [had, has] = [idsOf(before), idsOf(after)];
-  if (after.buildNode !== undefined && after.buildNode !== before.buildNode)
-    add("BuildStarted", `Assigned the build to node ${after.buildNode}.`);
-  for (const id of has) if (!had.has(id)) add("Built", `Version ${id} is in the shared file system.`);
-  if (after.id !== undefined && after.id !== before.id)
-    add("DefaultChanged", `The default is now version ${after.id}.`);
-  for (const id of had) if (!has.has(id)) add("VersionRemoved", `Removed version ${id}.`);
-  return after.message === before.message ? events : [...events, ...warningsOf(after)];
-}
-
-function warningsOf({ stage, message = "", conditions }: SoftwareEnvironmentStatus): StatusEvent[] {
-  const reason = findCondition(conditions, "Distributed")?.reason ?? "";
-  const isFault = stage === "Failed" || stage === "Retrying" || reason === "MountFailed";
-  // The API limits a note to 1024 bytes, and the solver draws trees with multibyte characters.
-  const note = Buffer.from(message).toString("utf8", 0, 1000);
-  return isFault ? [{ type: "Warning", reason, note }] : [];
 }

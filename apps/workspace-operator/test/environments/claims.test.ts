@@ -20,7 +20,7 @@ describe("a claim for a software environment", () => {
       metadata,
       spec: { accessModes: ["ReadOnlyMany"], ...spec },
     };
-    return planClaims([claim], [], model.records.environments);
+    return planClaims([claim], [], model.plans);
   }
 
   for (const [wanted, id] of [

@@ -2,16 +2,22 @@ import {
   SOFTWARE_ENVIRONMENT_API_VERSION,
   EnvironmentsDesired,
   SoftwareEnvironmentStatus,
+  type Architecture,
   type EnvironmentBuildReport,
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
 import { Timeouts } from "@cluster-os/std";
+import {
+  desiredFor,
+  planArchitectures,
+  type ArchitecturePlan,
+} from "../../src/environments/architectures.ts";
+import { statusEvents } from "../../src/environments/events.ts";
 import type { EnvironmentNode } from "../../src/environments/nodes.ts";
 import type { Observed } from "../../src/environments/observed.ts";
-import { desiredOf, planRecords } from "../../src/environments/plan.ts";
 import { NO_RECORDS, Records } from "../../src/environments/records.ts";
 import { settingsOf, sourceOf } from "../../src/environments/source.ts";
-import { statusEvents, statusOf } from "../../src/environments/status.ts";
+import { statusOf } from "../../src/environments/status.ts";
 import { NO_JOBS } from "../../src/environments/usage.ts";
 
 export const [V1, V2] = ["1".repeat(16), "2".repeat(16)];
@@ -23,24 +29,49 @@ export const imageOf = (id: string) => ({
   hasKernel: true,
 });
 
+function nodeOf(name: string, architecture: Architecture): EnvironmentNode {
+  const state = { isReady: true, since: 0, isCordoned: false, hasStorage: true, memoryBytes: 0 };
+  return { name, architecture, acceptsId: true, ...state, report: { images: [] } };
+}
+
 /** Runs the controller's decisions for two nodes, a and b. The test supplies the nodes' reports and the time. */
 export class Model {
   now = Date.parse("2026-06-01T00:00:00Z");
   configuration: object = { environments: { keepUnusedFor: "1h" } };
   usage: Partial<Pick<Observed, "jobs" | "pods" | "bindings">> = {};
-  records = NO_RECORDS;
-  desired: EnvironmentsDesired = { version: 1, environments: [], images: [], builds: [], remove: [] };
+  readonly stored = new Map<Architecture, Records>();
+  plans: readonly ArchitecturePlan[] = [];
   readonly events: string[] = [];
   readonly objects = new Map<string, SoftwareEnvironmentObject>();
-  #nodes = ["a", "b"].map((name): EnvironmentNode => ({
-    name,
-    isReady: true,
-    since: 0,
-    isCordoned: false,
-    hasStorage: true,
-    memoryBytes: 0,
-    report: { images: [] },
-  }));
+  #nodes = ["a", "b"].map((name) => nodeOf(name, "amd64"));
+
+  get records(): Records {
+    return this.stored.get("amd64") ?? NO_RECORDS;
+  }
+
+  set records(records: Records) {
+    this.stored.set("amd64", records);
+  }
+
+  get desired(): EnvironmentsDesired {
+    return this.desiredFor("amd64");
+  }
+
+  desiredFor(architecture: Architecture): EnvironmentsDesired {
+    const plan = this.plans.find(({ observed }) => observed.architecture === architecture);
+    if (!plan) throw new Error(`there is no desired state for ${architecture}`);
+    return EnvironmentsDesired.parse(desiredFor(plan, this.plans));
+  }
+
+  join(name: string, architecture: Architecture): void {
+    this.#nodes.push(nodeOf(name, architecture));
+    this.step();
+  }
+
+  leave(...names: string[]): void {
+    this.#nodes = this.#nodes.filter(({ name }) => !names.includes(name));
+    this.step();
+  }
 
   get status(): SoftwareEnvironmentStatus {
     return this.objects.get("science")?.status ?? {};
@@ -57,24 +88,23 @@ export class Model {
   step(seconds = 1): void {
     this.now += seconds * 1000;
     const settings = settingsOf(this.configuration);
-    const environments = [...this.objects.values()].map((object) => ({
-      object,
-      source: sourceOf(object, settings),
-    }));
-    const usage = { jobs: NO_JOBS, pods: [], bindings: [], ...this.usage };
-    const observed = {
-      ...usage,
-      environments,
+    const objects = [...this.objects.values()];
+    this.plans = planArchitectures(this.stored, {
+      jobs: NO_JOBS,
+      pods: [],
+      bindings: [],
+      ...this.usage,
+      objects,
+      sourceOf: (object, architecture) => sourceOf(object, settings, architecture),
       settings,
       nodes: this.#nodes,
       now: this.now,
       timeouts: Timeouts.DEFAULT,
-    };
-    this.records = Records.parse(JSON.parse(JSON.stringify(planRecords(this.records, observed))));
-    this.desired = EnvironmentsDesired.parse(desiredOf(this.records, observed));
-    for (const environment of environments) {
-      const { object } = environment;
-      const status = SoftwareEnvironmentStatus.parse(statusOf(environment, this.records, observed));
+    });
+    for (const { records, observed } of this.plans)
+      this.stored.set(observed.architecture, Records.parse(JSON.parse(JSON.stringify(records))));
+    for (const object of objects) {
+      const status = SoftwareEnvironmentStatus.parse(statusOf(object.metadata.name, this.plans));
       this.events.push(...statusEvents(object.status ?? {}, status).map(({ reason }) => reason));
       this.objects.set(object.metadata.name, { ...object, status });
     }
@@ -106,8 +136,8 @@ export class Model {
     this.step();
   }
 
-  reportBuild(report: Omit<EnvironmentBuildReport, "id">): void {
-    const [build] = this.desired.builds;
+  reportBuild(report: Omit<EnvironmentBuildReport, "id">, architecture: Architecture = "amd64"): void {
+    const [build] = this.desiredFor(architecture).builds;
     if (!build) throw new Error("no build is assigned");
     const known = this.#nodes.find(({ name }) => name === build.node)?.report;
     this.change(build.node, { report: { images: [], ...known, build: { id: build.id, ...report } } });
@@ -116,10 +146,9 @@ export class Model {
   /** The nodes apply the desired state, one after the other. */
   sync(...names: string[]): void {
     for (const name of names) {
-      const images = this.images.map((id) => ({ id, state: "Mounted" as const }));
-      const defaults = Object.fromEntries(
-        this.desired.environments.map((one) => [one.name, one.default ?? ""]),
-      );
+      const desired = this.desiredFor(this.#nodes.find((one) => one.name === name)?.architecture ?? "amd64");
+      const images = desired.images.map(({ id }) => ({ id, state: "Mounted" as const }));
+      const defaults = Object.fromEntries(desired.environments.map((one) => [one.name, one.default ?? ""]));
       this.change(name, { report: { images, defaults } });
     }
   }

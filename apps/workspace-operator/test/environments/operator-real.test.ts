@@ -60,15 +60,8 @@ describe("the life of a software environment, with the chart's permissions on a 
   const shows = (object: string, path: string, text: string) =>
     until(text, async () => (await get(object, path)).includes(text));
 
-  async function desired(): Promise<EnvironmentsDesired> {
-    const args = [
-      "get",
-      "configmap",
-      ENVIRONMENTS_CONFIG_MAP,
-      "-n",
-      NAMESPACE,
-      "-ojsonpath={.data.desired\\.json}",
-    ];
+  async function desired(key = "desired\\.json"): Promise<EnvironmentsDesired> {
+    const args = ["get", "configmap", ENVIRONMENTS_CONFIG_MAP, "-n", NAMESPACE, `-ojsonpath={.data.${key}}`];
     return EnvironmentsDesired.parse(JSON.parse((await api.kubectl(args, asAgent(NODE))).stdout));
   }
 
@@ -240,5 +233,22 @@ describe("the life of a software environment, with the chart's permissions on a 
     const { builds, images } = await desired();
     expect(builds.map(({ name }) => name)).to.not.include("restored");
     expect(images.map((image) => image.id)).to.include(id);
+  });
+
+  it("builds for a node with another architecture, under a key that older nodes do not read", async () => {
+    const capabilities = { architecture: "arm64", cpu: 1, memory: "1Gi", gpus: 0 };
+    await setStatus(`clusternode/${NODE}`, { capabilities }, asAgent(NODE));
+    const [object, arm] = [
+      "softwareenvironment/restored",
+      '.status.architectures[?(@.architecture=="arm64")]',
+    ];
+    await shows(object, `${arm}.buildNode`, NODE);
+    const [build] = (await desired("arm64\\.desired\\.json")).builds;
+    expect(build?.request?.id).to.equal("0123456789abcdef");
+    expect((await desired()).builds).to.deep.equal([]);
+    await report({
+      build: { id: build?.id ?? "", state: "Failed", reason: "Unsolvable", message: "no mkl" },
+    });
+    await shows(object, `${arm}.message`, "no mkl");
   });
 });

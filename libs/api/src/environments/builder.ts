@@ -39,6 +39,8 @@ export const EnvironmentBuildRequest = z.object({
   variables: Variables.optional(),
   cuda: z.string().optional(),
   imports: Texts.optional(),
+  /** The version's ID, and therefore its prefix. The default is the hash of the lock. */
+  id: EnvironmentId.optional(),
 });
 export type EnvironmentBuildRequest = z.infer<typeof EnvironmentBuildRequest>;
 

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { Architecture } from "../cluster-node/architecture.ts";
 import { EnvironmentBuildRequest, EnvironmentBuildSettings } from "./builder.ts";
 import { EnvironmentId, EnvironmentImage, EnvironmentName } from "./fields.ts";
 
@@ -30,7 +31,15 @@ export const DesiredEnvironment = z.object({
 });
 export type DesiredEnvironment = z.infer<typeof DesiredEnvironment>;
 
-/** The desired state of software environments. It is the same for all nodes. */
+/** Without `architecture`, it is the image for the architecture of the list that has it. */
+export const EnvironmentRemoval = z.object({
+  id: EnvironmentId,
+  at: z.iso.datetime(),
+  architecture: Architecture.optional(),
+});
+export type EnvironmentRemoval = z.infer<typeof EnvironmentRemoval>;
+
+/** The desired state of software environments. It is the same for all nodes of one architecture. */
 export const EnvironmentsDesired = z.object({
   version: z.literal(1),
   environments: z.array(DesiredEnvironment),
@@ -39,6 +48,15 @@ export const EnvironmentsDesired = z.object({
   /** At most one for each node. A build that is not listed is stopped. */
   builds: z.array(EnvironmentBuild),
   /** The images to unmount and delete. A stored image that was written after `at` has been built again, and stays. */
-  remove: z.array(z.object({ id: EnvironmentId, at: z.iso.datetime() })),
+  remove: z.array(EnvironmentRemoval),
+  /** The state of the other architectures. A node never mounts these images. */
+  foreign: z
+    .object({
+      environments: z.array(DesiredEnvironment),
+      imageIds: z.array(EnvironmentId),
+      /** The stored images to delete, of architectures that have no node left. */
+      remove: z.array(EnvironmentRemoval),
+    })
+    .optional(),
 });
 export type EnvironmentsDesired = z.infer<typeof EnvironmentsDesired>;

@@ -12,7 +12,9 @@ export const EnvironmentDigest = z.string().regex(/^sha256:[0-9a-f]{64}$/);
 
 /** What a node needs to fetch and verify one version. */
 export const EnvironmentImage = z.object({
-  id: EnvironmentId.describe("ID of the version: the hash of its lock."),
+  id: EnvironmentId.describe(
+    "ID of the version. In a cluster with one architecture, it is the hash of the lock.",
+  ),
   digest: EnvironmentDigest.describe("Digest of the image."),
   sizeBytes: z.int().min(0).describe("Size of the image."),
 });

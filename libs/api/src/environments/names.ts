@@ -1,3 +1,4 @@
+import { DEFAULT_ARCHITECTURE, type Architecture } from "../cluster-node/architecture.ts";
 import { STORAGE_MOUNT_POINT } from "../storage/names.ts";
 
 /** The program whose presence shows that the package cluster-os-environments is installed. */
@@ -17,9 +18,13 @@ export function environmentPrefix(id: string): string {
 export const ENVIRONMENTS_STORE_DIRECTORY = `${STORAGE_MOUNT_POINT}/system/environments`;
 
 /** The directory in the shared file system with a version's image, lock and manifest. */
-export function environmentStorePath(id: string): string {
-  return `${ENVIRONMENTS_STORE_DIRECTORY}/${id}`;
+export function environmentStorePath(id: string, architecture: Architecture = DEFAULT_ARCHITECTURE): string {
+  const directory = architecture === DEFAULT_ARCHITECTURE ? id : `${architecture}/${id}`;
+  return `${ENVIRONMENTS_STORE_DIRECTORY}/${directory}`;
 }
+
+/** The `platform` of locks and manifests. */
+export const CONDA_PLATFORMS = { amd64: "linux-64", arm64: "linux-aarch64" } as const;
 
 /** The directory with an environment's local packages, each named by its SHA-256. Only root can read it. */
 export function environmentUploadsPath(name: string): string {
@@ -45,6 +50,11 @@ export function environmentVolumePath(id: string): string {
 /** The ConfigMap, in the namespace cluster-os, and its key whose value is an EnvironmentsDesired as JSON. */
 export const ENVIRONMENTS_CONFIG_MAP = "software-environments";
 export const ENVIRONMENTS_DESIRED_KEY = "desired.json";
+
+/** The ConfigMap's key for one architecture. Older releases read only the keys of amd64, so they never see another image. */
+export function environmentsKeyFor(key: string, architecture: Architecture): string {
+  return architecture === DEFAULT_ARCHITECTURE ? key : `${architecture}.${key}`;
+}
 
 /** The ClusterNode condition that reports whether the node has mounted the default version of every environment. */
 export const ENVIRONMENTS_READY_CONDITION = "EnvironmentsReady";

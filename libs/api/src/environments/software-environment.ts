@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { Architecture, ARCHITECTURES, DEFAULT_ARCHITECTURE } from "../cluster-node/architecture.ts";
 import { Condition } from "../resources/condition.ts";
 import { listMap } from "../resources/lists.ts";
 import type { ResourceMetadata } from "../resources/metadata.ts";
@@ -47,7 +48,10 @@ export const SoftwareEnvironmentSpec = withRules(
     ),
     image: EnvironmentImage.omit({ sizeBytes: true })
       .optional()
-      .describe("An image that `cluster-os env import` has copied to the shared file system."),
+      .describe("An x86-64 image that `cluster-os env import` has copied to the shared file system."),
+    arm64Image: EnvironmentImage.omit({ sizeBytes: true })
+      .optional()
+      .describe("The same as `image`, for ARM64."),
     cuda: patternString(/^[0-9]{1,2}(\.[0-9]{1,2})?$/, 5, "cuda must be a version, for example 12.4")
       .optional()
       .describe(
@@ -77,16 +81,24 @@ export const SoftwareEnvironmentSpec = withRules(
       .describe(
         "Change this number to solve and build again: to retry after a failure, or to get newer packages.",
       ),
+    retry: z
+      .int()
+      .min(0)
+      .optional()
+      .describe("Change this number to repeat unfinished builds, and keep the architectures that are built."),
   }),
   [
     {
-      cel: "has(self.file) != has(self.image)",
-      holds: ({ file, image }) => (file === undefined) !== (image === undefined),
+      cel: "has(self.file) != (has(self.image) || has(self.arm64Image))",
+      holds: ({ file, image, arm64Image }) => (file === undefined) !== ((image ?? arm64Image) === undefined),
       message: "set either file (the text of an environment.yml) or image, but not both",
     },
   ],
 ).describe("Desired state of the environment.");
 export type SoftwareEnvironmentSpec = z.output<typeof SoftwareEnvironmentSpec>;
+
+/** The field of the spec with the imported image of each architecture. */
+export const ENVIRONMENT_IMAGE_FIELDS = { amd64: "image", arm64: "arm64Image" } as const;
 
 const Version = EnvironmentImage.extend({
   state: z
@@ -96,34 +108,62 @@ const Version = EnvironmentImage.extend({
   message: z.string().optional().describe("Why an old version is kept."),
 });
 
-export const SoftwareEnvironmentStatus = z
-  .object({
-    stage: z
-      .string()
-      .optional()
-      .describe(
-        "Progress of the current spec: Pending, a step of the build, Retrying, Distributing, Ready, Failed or Deleting.",
-      ),
-    message: z.string().optional().describe("Details of the stage, such as the solver's error."),
-    id: EnvironmentId.optional().describe("ID of the default version."),
-    digest: EnvironmentDigest.optional().describe("Digest of the default version's image."),
-    size: z.string().optional().describe("Size of the default version's image."),
-    prefix: z.string().optional().describe("Where the default version is mounted."),
-    storePath: z.string().optional().describe("The directory with the default version's image and lock."),
-    kernel: z.boolean().optional().describe("Whether notebooks have a kernel for the environment."),
-    nodes: z
-      .string()
-      .optional()
-      .describe("How many of the ready nodes have the newest version, for example 2/3."),
-    buildNode: z.string().optional().describe("The node that is building the environment."),
-    solution: EnvironmentSolution.optional().describe("What the solver chose for the current spec."),
-    notes: z.array(z.string()).optional().describe("Remarks that do not prevent the build."),
-    versions: listMap(Version, ["id"], MAX_ENVIRONMENT_VERSIONS, "The versions that the nodes mount."),
-    conditions: listMap(Condition, ["type"], 16, "Conditions: Resolved, Built, Distributed and Ready."),
-    observedGeneration: z.int().min(0).optional().describe("Generation of the spec that was last observed."),
-  })
-  .describe("Observed state of the environment.");
+const Status = z.object({
+  stage: z
+    .string()
+    .optional()
+    .describe(
+      "Progress of the current spec: Pending, a step of the build, Retrying, Distributing, Ready, Failed or Deleting.",
+    ),
+  message: z.string().optional().describe("Details of the stage, such as the solver's error."),
+  id: EnvironmentId.optional().describe("ID of the default version."),
+  digest: EnvironmentDigest.optional().describe("Digest of the default version's image."),
+  size: z.string().optional().describe("Size of the default version's image."),
+  prefix: z.string().optional().describe("Where the default version is mounted."),
+  storePath: z.string().optional().describe("The directory with the default version's image and lock."),
+  kernel: z.boolean().optional().describe("Whether notebooks have a kernel for the environment."),
+  nodes: z
+    .string()
+    .optional()
+    .describe("How many of the ready nodes have the newest version, for example 2/3."),
+  buildNode: z.string().optional().describe("The node that is building the environment."),
+  solution: EnvironmentSolution.optional().describe("What the solver chose for the current spec."),
+  notes: z.array(z.string()).optional().describe("Remarks that do not prevent the build."),
+  versions: listMap(Version, ["id"], MAX_ENVIRONMENT_VERSIONS, "The versions that the nodes mount."),
+  conditions: listMap(Condition, ["type"], 16, "Conditions: Resolved, Built, Distributed and Ready."),
+  observedGeneration: z.int().min(0).optional().describe("Generation of the spec that was last observed."),
+});
+
+export const EnvironmentVariant = z.object({
+  architecture: Architecture.describe("The CPU architecture."),
+  stage: z.string().describe("As `status.stage`, or Unused if the cluster has no such node."),
+  reason: z.string().optional().describe("Machine-readable cause, until the version is distributed."),
+  ...Status.pick({ message: true, id: true, nodes: true, buildNode: true, solution: true, versions: true })
+    .shape,
+});
+export type EnvironmentVariant = z.infer<typeof EnvironmentVariant>;
+
+export const SoftwareEnvironmentStatus = Status.extend({
+  architectures: listMap(
+    EnvironmentVariant,
+    ["architecture"],
+    ARCHITECTURES.length,
+    "The state of each architecture, unless amd64 is the only one. The other fields describe the first that is neither Failed nor Unused.",
+  ),
+}).describe("Observed state of the environment.");
 export type SoftwareEnvironmentStatus = z.infer<typeof SoftwareEnvironmentStatus>;
+
+/** What the status and each of its architectures have in common. */
+export type EnvironmentState = { readonly [Key in keyof EnvironmentVariant]?: EnvironmentVariant[Key] | undefined };
+
+/** Returns the state of one architecture. A status without `architectures` describes amd64. */
+export function environmentVariantOf(
+  status: SoftwareEnvironmentStatus | undefined,
+  architecture: Architecture,
+): EnvironmentState | undefined {
+  if (status?.architectures) return status.architectures.find((one) => one.architecture === architecture);
+  return architecture === DEFAULT_ARCHITECTURE ? status : undefined;
+}
 
 export const SOFTWARE_ENVIRONMENT_CONDITIONS = ["Resolved", "Built", "Distributed", "Ready"] as const;
 export type SoftwareEnvironmentCondition = (typeof SOFTWARE_ENVIRONMENT_CONDITIONS)[number];
@@ -137,7 +177,8 @@ export const SoftwareEnvironment = {
   shortNames: ["senv"],
   categories: ["cluster-os"],
   scope: "Cluster",
-  description: "A conda environment that is built once and mounted read-only on every node.",
+  description:
+    "A conda environment that is built once for each architecture and mounted read-only on every node.",
   spec: SoftwareEnvironmentSpec,
   status: SoftwareEnvironmentStatus,
   rules: [

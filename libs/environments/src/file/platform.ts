@@ -1,4 +1,5 @@
 /** Adapts a file from macOS, Windows or another CPU architecture to the nodes. Versions are never loosened. */
+import type { Architecture } from "@cluster-os/api";
 import { packageName } from "./dependencies.ts";
 
 export interface Packages {
@@ -16,7 +17,12 @@ const WINDOWS = names(
   "pywin32|pypiwin32|pywinpty|winpty|wincertstore|windows-curses|twisted-iocpsupport|(console|powershell)-shortcut",
 );
 const MACOS = names("pyobjc(-.*)?|python\\.app|appscript|tensorflow-(metal|deps)|.*-osx-(64|arm64)");
-const OTHER_ARCHITECTURE = names(".*-linux-(aarch64|ppc64le|s390x)");
+const OTHER_ARCHITECTURE = {
+  amd64: names(".*-linux-(aarch64|ppc64le|s390x)"),
+  arm64: names(".*-linux-(64|ppc64le|s390x)|-?x86-64-microarch-level|-libgcc-mutex"),
+};
+/** Python depends on the linker, so nearly every export from Linux has it. */
+const NATIVE_LINKER = { amd64: /^ld_impl_linux-64$/, arm64: /^ld_impl_linux-aarch64$/ };
 /** These exist for Linux too, so they only count in an export. */
 const USUALLY_MACOS = names("libcxx|appnope");
 const LINUX = names("-libgcc-mutex|libgcc(-ng)?|ld-impl-linux-64");
@@ -30,9 +36,19 @@ const WITH_BUILD = /^((?:\S+::)?[\w.-]+(?:==?| )[\w.!+]+)[= ][\w.+]+$/;
 const RENAMED = /^tensorflow[-_](macos|intel)(?![\w-])/i;
 
 /** `text` is the whole file. What is changed is added to `notes`. */
-export function forLinux(packages: Packages, text: string, notes: string[]): Packages {
-  const origin = originOfExport(packages.conda, text);
-  const foreign = [WINDOWS, MACOS, OTHER_ARCHITECTURE, ...(origin === undefined ? [] : [SUPPORT])];
+export function forLinux(
+  packages: Packages,
+  text: string,
+  notes: string[],
+  architecture: Architecture,
+): Packages {
+  const origin = originOfExport(packages.conda, text, architecture);
+  const foreign = [
+    WINDOWS,
+    MACOS,
+    OTHER_ARCHITECTURE[architecture],
+    ...(origin === undefined ? [] : [SUPPORT]),
+  ];
   // pip evaluates markers such as `; sys_platform == "win32"` itself.
   const isDropped = (spec: string): boolean =>
     !spec.includes(";") &&
@@ -55,12 +71,16 @@ export function forLinux(packages: Packages, text: string, notes: string[]): Pac
   return { conda: origin === undefined ? conda : conda.map((spec) => spec.replace(WITH_BUILD, "$1")), pip };
 }
 
-function originOfExport(conda: readonly string[], text: string): string | undefined {
+function originOfExport(
+  conda: readonly string[],
+  text: string,
+  architecture: Architecture,
+): string | undefined {
   const has = (pattern: RegExp): boolean => conda.some((spec) => pattern.test(packageName(spec)));
   const isExport = conda.some((spec) => WITH_BUILD.test(spec) || /^(ncurses|ca-certificates)=/.test(spec));
-  if (!isExport || has(/^ld_impl_linux-64$/)) return undefined;
+  if (!isExport || has(NATIVE_LINKER[architecture])) return undefined;
   if (has(WINDOWS)) return "Windows";
-  if (has(OTHER_ARCHITECTURE)) return "another CPU architecture";
+  if (has(OTHER_ARCHITECTURE[architecture])) return "another CPU architecture";
   // Recent exports from macOS have libgcc too.
   if (has(MACOS) || /^(prefix: +\/(Users|opt\/homebrew)\/|# platform: osx)/m.test(text)) return "macOS";
   if (has(USUALLY_MACOS) && !has(/^(_libgcc_mutex|libgcc-ng)$/)) return "macOS";

@@ -1,3 +1,4 @@
+import { DEFAULT_ARCHITECTURE, type Architecture } from "@cluster-os/api";
 import type { ConfigProblem } from "@cluster-os/config";
 import { readChannels } from "./channels.ts";
 import { packageName } from "./dependencies.ts";
@@ -21,6 +22,8 @@ const TOO_LARGE =
 export interface EnvironmentFileOptions extends LocalFiles {
   /** What the channel `defaults` stands for. Default: conda-forge, with a note. */
   readonly defaultChannels?: readonly string[] | undefined;
+  /** The architecture to adapt the request to. Default: amd64. */
+  readonly architecture?: Architecture;
 }
 
 interface Content {
@@ -65,13 +68,13 @@ function contentOf(
   document: EnvironmentDocument,
   { dependencies, channels: listed, variables }: Sections,
   source: string,
-  { defaultChannels = [], ...files }: EnvironmentFileOptions,
+  { defaultChannels = [], architecture = DEFAULT_ARCHITECTURE, ...files }: EnvironmentFileOptions,
 ): Content {
   const pip = new PipSection(document, dependencies.pip, files);
   const conda = [...new Set(dependencies.conda.map(({ text }) => text))];
   if (pip.written.length > 0 && !conda.map(packageName).includes("pip")) conda.push("pip");
   const { written, ...channels } = readChannels(document, listed, dependencies.channels, defaultChannels);
-  const linux = forLinux({ conda, pip: pip.requirements }, source, document.notes);
+  const linux = forLinux({ conda, pip: pip.requirements }, source, document.notes, architecture);
   const { constraints, uploads } = pip;
   const rest = (
     specs: readonly string[],

@@ -1,11 +1,14 @@
 /** The files below /opt/cluster-os through which users find environments: modulefiles, kernels and the inputs of `run`. */
 import {
+  DEFAULT_ARCHITECTURE,
   ENVIRONMENT_RUN_PATH,
   environmentPrefix,
   ENVIRONMENTS_ROOT,
+  MACHINE_NAMES,
   type DesiredEnvironment,
   type EnvironmentManifest,
 } from "@cluster-os/api";
+import { imageArchitecture } from "./architecture.ts";
 import { PYTHON_VERSION_VARIABLE } from "./variables.ts";
 
 type Variables = EnvironmentManifest["variables"];
@@ -16,7 +19,13 @@ export type CatalogEntry = { readonly path: string } & (
 );
 
 /** The directories that hold nothing but catalog entries. */
-export const CATALOG_DIRECTORIES = ["variables", "modules", "defaults", "jupyter/kernels"] as const;
+export const CATALOG_DIRECTORIES = [
+  "variables",
+  "modules",
+  "defaults",
+  "unavailable",
+  "jupyter/kernels",
+] as const;
 
 /** Scripts from other clusters load one of these before `conda activate`. */
 const CONDA_MODULES = [
@@ -29,15 +38,25 @@ const CONDA_MODULES = [
   "miniforge3",
 ];
 
-/** The entries in the order in which to write them. `mounted` has the variables of each mounted version, by ID. */
+/**
+ * The entries in the order in which to write them. `mounted` has the variables of each mounted version, by ID. `foreign` has the
+ * environments of other architectures.
+ */
 export function renderCatalog(
   environments: readonly DesiredEnvironment[],
   mounted: ReadonlyMap<string, Variables>,
+  foreign: readonly DesiredEnvironment[] = [],
 ): readonly CatalogEntry[] {
   return [
     ...[...mounted].map(([id, variables]) => variablesEntry(id, variables)),
     ...environments.flatMap((environment) => environmentEntries(environment, mounted)),
-    ...condaModules(environments),
+    ...foreign.flatMap((one) =>
+      unavailableEntries(
+        one,
+        environments.find(({ name }) => name === one.name),
+      ),
+    ),
+    ...condaModules([...environments, ...foreign]),
   ];
 }
 
@@ -61,6 +80,30 @@ function environmentEntries(
     { path: `modules/${name}/default`, link: `${current}.lua` },
     { path: `defaults/${name}`, link: `../envs/${current}` },
     ...(kernel ? [{ path: `jupyter/kernels/${name}/kernel.json`, text: kernelSpec(name) }] : []),
+  ];
+}
+
+/** Explains to users what only another architecture has. */
+function unavailableEntries(
+  { name, versions, kernel }: DesiredEnvironment,
+  local: DesiredEnvironment | undefined,
+): readonly CatalogEntry[] {
+  const where = `not available on ${MACHINE_NAMES[imageArchitecture()]} nodes`;
+  const explain = (what: string): string =>
+    `The environment ${what} is ${where}. For the reason, run: cluster-os env show ${name}`;
+  const modules = versions
+    .filter((id) => local?.versions.includes(id) !== true)
+    .map((id) => ({
+      path: `modules/${name}/${id}.lua`,
+      text: `if mode() == "load" then LmodError(${luaString(explain(`${name}/${id}`))}) end\n`,
+    }));
+  if (local?.default !== undefined) return modules;
+  return [
+    ...modules,
+    { path: `unavailable/${name}`, text: `${explain(name)}\n` },
+    ...(kernel
+      ? [{ path: `jupyter/kernels/${name}/kernel.json`, text: kernelSpec(name, `${name} (${where})`) }]
+      : []),
   ];
 }
 
@@ -94,7 +137,9 @@ function modulefile(name: string, id: string, variables: Variables | undefined, 
 function userPackages(name: string, variables: Variables): readonly string[] {
   const python = variables[PYTHON_VERSION_VARIABLE];
   if (python === undefined) return [];
-  const inHome = luaString(`/.local/share/cluster-os/python/${name}/${python}`);
+  const architecture = imageArchitecture();
+  const suffix = architecture === DEFAULT_ARCHITECTURE ? "" : `-${MACHINE_NAMES[architecture]}`;
+  const inHome = luaString(`/.local/share/cluster-os/python/${name}/${python}${suffix}`);
   const chosen = variables["PYTHONUSERBASE"];
   return [
     ...(chosen === undefined
@@ -106,11 +151,11 @@ function userPackages(name: string, variables: Variables): readonly string[] {
   ];
 }
 
-function kernelSpec(name: string): string {
+function kernelSpec(name: string, title = name): string {
   const python = ["python", "-Xfrozen_modules=off", "-m", "ipykernel_launcher", "-f", "{connection_file}"];
   const spec = {
     argv: [ENVIRONMENT_RUN_PATH, name, ...python],
-    display_name: name,
+    display_name: title,
     language: "python",
     metadata: { debugger: true },
   };

@@ -1,3 +1,4 @@
+export * from "./architecture.ts";
 export * from "./build-report.ts";
 export * from "./catalog.ts";
 export * from "./files.ts";

@@ -1,4 +1,5 @@
 import { expect } from "chai";
+import { readEnvironmentFile } from "../../src/index.ts";
 import { conda, pip, read, rejection } from "./support.ts";
 
 const GIT = "git+https://example.org/org/tool.git@v1";
@@ -126,5 +127,22 @@ describe("the default channel", () => {
 
   it("is left out with nodefaults", () => {
     expect(read(listing("pytorch, nodefaults")).channels).to.deep.equal(["pytorch"]);
+  });
+});
+
+describe("an export from Linux, read for ARM64", () => {
+  const read = (...specs: string[]) => {
+    const reading = readEnvironmentFile(`dependencies: [${specs.join(", ")}]`, { architecture: "arm64" });
+    return reading.ok ? reading.request.dependencies : reading.message;
+  };
+
+  it("loses the build strings and packages of x86-64", () => {
+    const x86 = ["_libgcc_mutex=0.1=conda_forge", "ld_impl_linux-64=2.40=h1_0"];
+    expect(read(...x86, "numpy=2.1.0=py312h58c1407_0")).to.deep.equal(["numpy=2.1.0"]);
+  });
+
+  it("is unchanged if it is from ARM64", () => {
+    const specs = ["ld_impl_linux-aarch64=2.40=h1_0", "numpy=2.1.0=py312h2eb110b_0"];
+    expect(read(...specs)).to.deep.equal(specs);
   });
 });

@@ -133,11 +133,17 @@ async function resumeEnvironment(
   { saved, resource }: PlannedObject,
   { metadata }: AnyObject,
 ): Promise<void> {
-  const { id, solution, versions, conditions = [] } = partOf<SoftwareEnvironmentStatus>(saved, "status");
+  const {
+    id,
+    solution,
+    versions,
+    architectures,
+    conditions = [],
+  } = partOf<SoftwareEnvironmentStatus>(saved, "status");
   const current = conditions
     .filter(({ observedGeneration }) => observedGeneration === saved.metadata.generation)
     .map((condition) => ({ ...condition, observedGeneration: metadata.generation }));
-  const status = { id, solution, versions, conditions: current };
+  const status = { id, solution, versions, architectures, conditions: current };
   await client.patch(resource, metadata, { status }, { subresource: "status" });
   await client.patch(resource, metadata, {
     metadata: { annotations: { [ENVIRONMENT_RESTORING_ANNOTATION]: null } },

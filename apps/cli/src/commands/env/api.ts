@@ -1,6 +1,8 @@
 import {
+  architectureOf,
   SOFTWARE_ENVIRONMENT_API_VERSION,
   SoftwareEnvironment,
+  type Architecture,
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
 import { nearest } from "@cluster-os/config";
@@ -59,6 +61,15 @@ export class EnvironmentApi {
     if ((await listClusterNodes(this.server))?.every(({ status }) => status?.environments === undefined))
       throw new CommandError("no node has the package cluster-os-environments", {
         hint: "install it on every node",
+      });
+  }
+
+  /** Throws if no node could verify an image of the architecture. */
+  async checkHasNodes(architecture: Architecture): Promise<void> {
+    const found = (await listClusterNodes(this.server))?.flatMap((node) => architectureOf(node) ?? []) ?? [];
+    if (found.length > 0 && !found.includes(architecture))
+      throw new CommandError(`the bundle is for ${architecture}, and the cluster has no such node`, {
+        hint: `run \`${this.#context.program} env build\` on a computer with the nodes' architecture`,
       });
   }
 

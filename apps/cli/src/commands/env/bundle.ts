@@ -10,7 +10,15 @@ import { createReadStream } from "node:fs";
 import { readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
-import { ENVIRONMENT_FILES, EnvironmentManifest, EnvironmentName, environmentPrefix } from "@cluster-os/api";
+import {
+  ARCHITECTURES,
+  CONDA_PLATFORMS,
+  ENVIRONMENT_FILES,
+  EnvironmentManifest,
+  EnvironmentName,
+  environmentPrefix,
+  type Architecture,
+} from "@cluster-os/api";
 import { z } from "zod";
 import { CommandError } from "../../command.ts";
 import { readFileStart } from "../../drivers/files.ts";
@@ -29,6 +37,7 @@ const Index = z.object({
 
 export interface Bundle extends z.infer<typeof Index> {
   readonly manifest: EnvironmentManifest;
+  readonly architecture: Architecture;
   openImage(): Readable;
 }
 
@@ -50,7 +59,8 @@ export async function writeBundle(path: string, name: string, directory: string)
 export async function readBundle(path: string): Promise<Bundle> {
   const { index, imageStart } = await readIndex(path);
   const manifest = parseJson(EnvironmentManifest, index.texts.manifest);
-  if (manifest?.platform !== "linux-64" || manifest.prefix !== environmentPrefix(manifest.id))
+  const architecture = ARCHITECTURES.find((one) => CONDA_PLATFORMS[one] === manifest?.platform);
+  if (!manifest || !architecture || manifest.prefix !== environmentPrefix(manifest.id))
     throw damaged(path, "its manifest is not valid");
   if (manifest.sizeBytes > MAX_IMAGE_GIB * 2 ** 30)
     throw new CommandError(`the image in ${path} is larger than the limit of ${MAX_IMAGE_GIB} GiB`, {
@@ -66,7 +76,7 @@ export async function readBundle(path: string): Promise<Bundle> {
   for await (const chunk of openImage()) digest.update(chunk as Buffer);
   if (`sha256:${digest.digest("hex")}` !== manifest.digest)
     throw damaged(path, "the image has a wrong checksum");
-  return { ...index, manifest, openImage };
+  return { ...index, manifest, architecture, openImage };
 }
 
 async function readIndex(path: string): Promise<{ index: z.infer<typeof Index>; imageStart: number }> {

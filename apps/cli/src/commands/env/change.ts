@@ -1,8 +1,8 @@
 /** The subcommands that change a SoftwareEnvironment. */
-import { storageSizeText, type SoftwareEnvironmentObject } from "@cluster-os/api";
+import { ENVIRONMENT_IMAGE_FIELDS, storageSizeText, type SoftwareEnvironmentObject } from "@cluster-os/api";
 import { parseWords } from "../../arguments.ts";
 import { CommandError, UsageError, type Context } from "../../command.ts";
-import { viewOf } from "../../environments/view.ts";
+import { variantsOf, viewOf } from "../../environments/view.ts";
 import { printer } from "../../output/printer.ts";
 import { EnvironmentApi, type Spec } from "./api.ts";
 import { readBundle } from "./bundle.ts";
@@ -44,7 +44,7 @@ export async function update(args: readonly string[], context: Context): Promise
   const live = await api.get(name);
   await api.checkCanBuild(live);
   const isRefresh = Object.keys(spec).length === 0;
-  if (live.spec.image && spec.file === undefined && (isRefresh || spec.cuda !== undefined))
+  if (live.spec.file === undefined && spec.file === undefined && (isRefresh || spec.cuda !== undefined))
     throw new CommandError(`${name} was imported, so the cluster has no file to solve`, {
       hint: `add -f FILE, or run \`${context.program} env import FILE --replace\``,
     });
@@ -60,6 +60,9 @@ export async function retry(args: readonly string[], context: Context): Promise<
   const api = await EnvironmentApi.open(context);
   const live = await api.get(name);
   if (hasFailed(live)) await api.change(name, nextRevision(live));
+  // A new revision would also replace the images that work.
+  else if (variantsOf(viewOf(live)).some(isFailure))
+    await api.change(name, { retry: (live.spec.retry ?? 0) + 1 });
   else
     context.stderr.write(
       `${name} has not failed. To build it again: ${context.program} env update ${name}\n`,
@@ -81,7 +84,12 @@ export async function importBundle(args: readonly string[], context: Context): P
     const api = await EnvironmentApi.open(context);
     const live = await api.find(name);
     await api.checkCanBuild(live);
-    if (live && live.spec.image?.id !== bundle.manifest.id && !hasOnlyFailed(live) && !values.replace)
+    await api.checkHasNodes(bundle.architecture);
+    const field = ENVIRONMENT_IMAGE_FIELDS[bundle.architecture];
+    const { id } = bundle.manifest;
+    // The first bundle for another architecture replaces nothing.
+    const isReplacing = live && (live.spec.file !== undefined || (live.spec[field]?.id ?? id) !== id);
+    if (isReplacing && !hasOnlyFailed(live) && !values.replace)
       throw new CommandError(`the environment ${name} already exists`, {
         hint: "add --replace to make this its new version, or choose another name with --name",
       });
@@ -89,7 +97,7 @@ export async function importBundle(args: readonly string[], context: Context): P
     const image = await new ImageStore(api.server, context.program).add(bundle);
     const spec = {
       ...settings,
-      image,
+      [field]: image,
       file: undefined,
       includes: undefined,
       uploads: undefined,
@@ -147,12 +155,17 @@ async function save(
   await store.removeUploads(name, unused ?? []);
 }
 
+function isFailure({ stage }: { readonly stage: string }): boolean {
+  return stage === "Failed" || stage === "Retrying";
+}
+
+/** Whether every architecture that has nodes has failed. */
 function hasFailed(live: SoftwareEnvironmentObject): boolean {
-  return ["Failed", "Retrying"].includes(viewOf(live).stage);
+  return variantsOf(viewOf(live)).every((one) => isFailure(one) || one.stage === "Unused");
 }
 
 function hasOnlyFailed(live: SoftwareEnvironmentObject): boolean {
-  return hasFailed(live) && live.status?.id === undefined;
+  return hasFailed(live) && variantsOf(viewOf(live)).every(({ id }) => id === undefined);
 }
 
 function nextRevision({ spec }: SoftwareEnvironmentObject): Spec {

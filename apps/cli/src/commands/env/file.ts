@@ -4,6 +4,7 @@ import { basename, dirname, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { decodeConfigFile, MAX_CONFIG_FILE_BYTES } from "@cluster-os/config";
 import { readEnvironmentFile, type EnvironmentRequest, type MissingFile } from "@cluster-os/environments";
+import { imageArchitecture } from "@cluster-os/environments/node";
 import { CommandError, UsageError, type Context } from "../../command.ts";
 import type { Spec } from "./api.ts";
 import { findLocalPackage, type LocalPackage } from "./local-package.ts";
@@ -30,7 +31,8 @@ export async function loadEnvironmentFile(
   const includes: NonNullable<Spec["includes"]> = [];
   const packages: LocalPackage[] = [];
   const tried: MissingFile[] = [];
-  let reading = readEnvironmentFile(file);
+  const architecture = imageArchitecture();
+  let reading = readEnvironmentFile(file, { architecture });
   // Standard input has no directory.
   while (path !== "-") {
     const next = reading.missing.find((one) => !tried.some((other) => isDeepStrictEqual(one, other)));
@@ -41,7 +43,7 @@ export async function loadEnvironmentFile(
       if (found) packages.push(found);
     } else if (await isRequirementsFile(resolve(directory, next.path)))
       includes.push({ path: next.path, text: await readText(resolve(directory, next.path)) });
-    reading = readEnvironmentFile(file, { includes, uploads: packages });
+    reading = readEnvironmentFile(file, { includes, uploads: packages, architecture });
   }
   if (!reading.ok)
     throw new CommandError(
@@ -51,7 +53,13 @@ export async function loadEnvironmentFile(
   for (const one of packages) context.stderr.write(describePackage(one));
   const uploads = packages.map((one) => ({ path: one.path, sha256: one.sha256, fileName: one.fileName }));
   // The API of an earlier release rejects these fields, even if they are empty.
-  const spec = { file, includes: unlessEmpty(includes), uploads: unlessEmpty(uploads), image: undefined };
+  const spec = {
+    file,
+    includes: unlessEmpty(includes),
+    uploads: unlessEmpty(uploads),
+    image: undefined,
+    arm64Image: undefined,
+  };
   return { spec, packages, request: reading.request, notes: reading.notes };
 }
 

@@ -3,7 +3,7 @@ import { describeError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { readObject } from "../../api-objects.ts";
 import { CommandError, type Context } from "../../command.ts";
-import { viewOf, type EnvironmentView } from "../../environments/view.ts";
+import { variantsOf, viewOf, type EnvironmentView } from "../../environments/view.ts";
 import { findServer } from "../../kubectl.ts";
 import { findSite } from "../../site.ts";
 import { withStages } from "./progress.ts";
@@ -13,8 +13,9 @@ const API_TIMEOUT_MS = 180_000;
 const STALL_MINUTES = 30;
 /** Each poll competes with the build. */
 const POLL_FACTOR = 4;
+const FINAL_STAGES = ["Ready", "Failed", "Unused"];
 
-/** Shows the progress until the environment is Ready or Failed. */
+/** Shows the progress until the environment is Ready or Failed, and no other architecture is being built. */
 export function follow(name: string, context: Context): Promise<EnvironmentView> {
   const { clock, pollMs } = context;
   return withStages(context, async (report) => {
@@ -22,9 +23,10 @@ export function follow(name: string, context: Context): Promise<EnvironmentView>
     for (;;) {
       const view = await poll(name, context);
       if (view === undefined || view.stage === "Deleting") throw new CommandError(`${name} was removed`);
-      if (view.stage === "Ready" || view.stage === "Failed") return view;
-      report(view.stage, view.message);
-      const state = `${view.stage}: ${view.message}`;
+      const current = unfinishedPartOf(view);
+      if (current === undefined) return view;
+      report(current.stage, current.message);
+      const state = `${current.stage}: ${current.message}`;
       if (state !== last.state) last = { state, since: clock.now() };
       else if (clock.now() - last.since > STALL_MINUTES * 60_000)
         throw stoppedWaiting(name, `no progress for ${STALL_MINUTES} minutes (${state})`, context);
@@ -33,7 +35,22 @@ export function follow(name: string, context: Context): Promise<EnvironmentView>
   });
 }
 
-export function failureOf({ name, message, id }: EnvironmentView, { program }: Context): CommandError {
+/** Another architecture is not awaited while it has no node to build on, because its nodes may be switched off. */
+function unfinishedPartOf(view: EnvironmentView): Pick<EnvironmentView, "stage" | "message"> | undefined {
+  if (!FINAL_STAGES.includes(view.stage)) return view;
+  const other = view.architectures?.find(
+    ({ stage, buildNode, nodes }) =>
+      !FINAL_STAGES.includes(stage) && (buildNode !== undefined || (stage !== "Pending" && nodes !== "0/0")),
+  );
+  return other && { stage: other.stage, message: `${other.architecture}: ${other.message ?? ""}` };
+}
+
+export function failureOf(view: EnvironmentView, { program }: Context): CommandError {
+  const { name, id } = view;
+  const message = variantsOf(view)
+    .filter(({ stage }) => stage === "Failed")
+    .map((one) => `${one.architecture ? `${one.architecture}: ` : ""}${one.message ?? ""}`)
+    .join("\n");
   const kept = id === undefined ? "" : `; version ${id} stays in use`;
   return new CommandError(`the build of ${name} failed${kept}:\n${message.replaceAll(/^/gm, "  ")}`, {
     hint: `fix the cause, then run \`${program} env update ${name} -f FILE\` or \`${program} env retry ${name}\``,

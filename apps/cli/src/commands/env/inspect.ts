@@ -1,11 +1,12 @@
 /** The subcommands that change nothing. */
+import { ARCHITECTURES, environmentVariantOf } from "@cluster-os/api";
 import { parseFormat, parseWords } from "../../arguments.ts";
-import { CommandError, type Context } from "../../command.ts";
+import { CommandError, UsageError, type Context } from "../../command.ts";
 import { renderEnvironment, renderEnvironments, viewOf } from "../../environments/view.ts";
 import { printer } from "../../output/printer.ts";
 import { EnvironmentApi } from "./api.ts";
 import { failureOf, follow } from "./follow.ts";
-import { FLAG, NAME, OUTPUT } from "./input.ts";
+import { FLAG, NAME, OUTPUT, TEXT } from "./input.ts";
 import { ImageStore } from "./store.ts";
 
 export async function list(args: readonly string[], context: Context): Promise<void> {
@@ -22,17 +23,28 @@ export async function show(args: readonly string[], context: Context): Promise<v
 }
 
 export async function lock(args: readonly string[], context: Context): Promise<void> {
-  const { values, positionals } = parseWords(args, OUTPUT, NAME);
+  const { values, positionals } = parseWords(args, { ...OUTPUT, arch: TEXT }, NAME);
+  const architectures = ARCHITECTURES.filter((one) => one === (values.arch ?? one));
+  if (architectures.length === 0) throw new UsageError(`--arch must be ${ARCHITECTURES.join(" or ")}`);
   const file = parseFormat(values.output) === "json" ? "lock" : "explicitLock";
   const [name = "", version] = (positionals[0] ?? "").split("/");
   const api = await EnvironmentApi.open(context);
   const { status } = await api.get(name);
-  const id = version === undefined ? status?.id : status?.versions?.find((one) => one.id === version)?.id;
-  if (id === undefined)
-    throw new CommandError(`${name} has no version ${version ?? "yet"}`, {
-      hint: `${context.program} env show ${name}`,
-    });
-  context.stdout.write(await new ImageStore(api.server, context.program).read(id, file));
+  const [found] = architectures.flatMap((architecture) => {
+    const variant = environmentVariantOf(status, architecture);
+    const id = version === undefined ? variant?.id : variant?.versions?.find((one) => one.id === version)?.id;
+    return id === undefined ? [] : { id, architecture };
+  });
+  if (found === undefined)
+    throw new CommandError(
+      `${name} has no version ${version ?? "yet"}${values.arch ? ` for ${values.arch}` : ""}`,
+      {
+        hint: `${context.program} env show ${name}`,
+      },
+    );
+  context.stdout.write(
+    await new ImageStore(api.server, context.program).read(found.id, found.architecture, file),
+  );
 }
 
 /** Returns a function that prints an environment. If it waits for the build, a failed build is an error. */

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import type { Readable } from "node:stream";
 import {
   ENVIRONMENT_FILES,
@@ -6,6 +7,7 @@ import {
   environmentStorePath,
   environmentUploadsPath,
   STORAGE_MOUNT_POINT,
+  type Architecture,
 } from "@cluster-os/api";
 import { CommandError } from "../../command.ts";
 import { parseJson } from "../../json.ts";
@@ -28,15 +30,15 @@ export class ImageStore {
     this.#program = program;
   }
 
-  async read(id: string, file: keyof Bundle["texts"]): Promise<string> {
+  async read(id: string, architecture: Architecture, file: keyof Bundle["texts"]): Promise<string> {
     await this.#checkMounted();
-    return this.#run(["cat", `${environmentStorePath(id)}/${ENVIRONMENT_FILES[file]}`]);
+    return this.#run(["cat", `${environmentStorePath(id, architecture)}/${ENVIRONMENT_FILES[file]}`]);
   }
 
   /** Stores a bundle. An intact image of the same lock is kept instead, because nodes may have mounted it. */
   async add(bundle: Bundle): Promise<{ readonly id: string; readonly digest: string }> {
     const { id, digest } = bundle.manifest;
-    const target = environmentStorePath(id);
+    const target = environmentStorePath(id, bundle.architecture);
     await this.#checkMounted();
     // A recent time keeps the nodes from deleting a version that was retired earlier.
     await this.#run(["touch", "--no-create", target]);
@@ -46,6 +48,7 @@ export class ImageStore {
     try {
       await this.#copy(bundle, staging);
       await this.#run(["rm", "-rf", target]);
+      await this.#run(["mkdir", "-p", "--mode=755", dirname(target)]);
       await this.#run(["mv", "--no-target-directory", staging, target]);
     } finally {
       await this.#node.capture(["rm", "-rf", staging]);

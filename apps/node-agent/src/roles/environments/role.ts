@@ -2,18 +2,18 @@ import {
   ENVIRONMENTS_CONFIG_MAP,
   ENVIRONMENTS_DESIRED_KEY,
   EnvironmentsDesired,
+  environmentsKeyFor,
   type EnvironmentsNodeStatus,
 } from "@cluster-os/api";
-import { mayTakeJobs, parseJson, readyCondition } from "@cluster-os/environments/node";
+import { imageArchitecture, mayTakeJobs, parseJson, readyCondition } from "@cluster-os/environments/node";
 import { RESOURCES, type ConfigMap } from "@cluster-os/kube";
 import type { LoopSpec } from "@cluster-os/reconcile/drivers";
 import { parsedOnce } from "../parsed.ts";
 import type { NodeRole, RoleCondition, RoleContext, RoleStatus, Watched } from "../role.ts";
 import type { EnvironmentFiles } from "./files.ts";
 
-const readDesired = parsedOnce(({ data }: ConfigMap) =>
-  parseJson(data?.[ENVIRONMENTS_DESIRED_KEY], EnvironmentsDesired),
-);
+const desiredKey = (): string => environmentsKeyFor(ENVIRONMENTS_DESIRED_KEY, imageArchitecture());
+const readDesired = parsedOnce(({ data }: ConfigMap) => parseJson(data?.[desiredKey()], EnvironmentsDesired));
 
 type Context = Pick<RoleContext, "watch" | "self">;
 type Source = Watched<ConfigMap | undefined>;
@@ -66,7 +66,8 @@ export class EnvironmentsRole implements NodeRole {
   }
 
   async #copyDesired(source: Source, signal: AbortSignal): Promise<void> {
-    if (!source.value) return;
+    // The operator adds an architecture's key after the first such node has reported.
+    if (source.value?.data?.[desiredKey()] === undefined) return;
     const desired = readDesired(source.value);
     if (!desired)
       throw new Error(

@@ -192,8 +192,12 @@ const jobUsage = new JobUsageReader(SLURM_PATHS.state);
 async function observeJobUsage(listJobs: () => Promise<string>): Promise<JobUsage> {
   const desired = await new EnvironmentFiles().readDesired();
   if (!desired) return {};
-  const versions = desired.images.map(({ id }) => id);
-  return jobUsage.read(parseUnfinishedJobIds(await listJobs()), versions, desired.environments);
+  const { imageIds = [], environments = [] } = desired.foreign ?? {};
+  const versions = [...new Set([...desired.images.map(({ id }) => id), ...imageIds])];
+  return jobUsage.read(parseUnfinishedJobIds(await listJobs()), versions, [
+    ...desired.environments,
+    ...environments,
+  ]);
 }
 
 /** Merges the drains by node. A requested drain takes precedence over one for a changed registration. */

@@ -35,7 +35,8 @@ case "$#:${1-} ${2-}" in
   [12]:activate\ *)
     cluster_os_name=${2:-base}
     cluster_os_name=${cluster_os_name#/opt/cluster-os/defaults/}
-    if [ -L "/opt/cluster-os/defaults/$cluster_os_name" ] || [ -f "/opt/cluster-os/modules/${cluster_os_name%%/*}/${cluster_os_name#*/}.lua" ]; then
+    if [ -L "/opt/cluster-os/defaults/$cluster_os_name" ] || [ -f "/opt/cluster-os/unavailable/$cluster_os_name" ] ||
+      [ -f "/opt/cluster-os/modules/${cluster_os_name%%/*}/${cluster_os_name#*/}.lua" ]; then
       module load "$cluster_os_name"
     elif [ "$cluster_os_name" = base ]; then
       conda deactivate
