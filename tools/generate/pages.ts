@@ -8,6 +8,7 @@ import {
   LocalApiProblem,
   DoctorReportEntry,
   MemberListEntry,
+  NetbootStatus,
   RingKeyReport,
 } from "@cluster-os/api";
 import {
@@ -131,6 +132,9 @@ export function commandLinePage(): string {
         field.path === "config" ? { ...field, type: "group" } : field,
       ),
     ),
+    "## cluster-os netboot status -o json",
+    "Network boot on this node. `start` and `stop` print the same.",
+    fieldTable(fieldsOf(kubernetesSchema(NetbootStatus))),
     "## cluster-os key status",
     fieldTable(fieldsOf(kubernetesSchema(RingKeyReport))),
   );

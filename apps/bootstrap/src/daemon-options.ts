@@ -40,6 +40,7 @@ export interface DaemonOptions {
     readonly events?: FirewallEvents;
     readonly readMpiPeers?: () => Promise<readonly string[]>;
     readonly readFrontDoorPorts?: () => Promise<readonly string[]>;
+    readonly readNetbootPorts?: () => Promise<readonly string[]>;
   };
   /** Reads the config file again. */
   readonly readConfig: () => Promise<ClusterConfigFile>;

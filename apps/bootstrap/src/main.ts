@@ -36,6 +36,7 @@ import { startDaemon } from "./daemon.ts";
 import { firewallEvents } from "./firewall/events.ts";
 import { closeFrontDoor, readFrontDoorPorts } from "./firewall/front-door.ts";
 import { readMpiPeers } from "./firewall/mpi-peers.ts";
+import { readNetbootPorts } from "./firewall/netboot-ports.ts";
 import { HostNames, SYSTEM_NAMES } from "./host/host-name.ts";
 import { readCapabilities } from "./host/inventory.ts";
 import { MESH_INTERFACE, openMeshInterface } from "./mesh/interface.ts";
@@ -102,6 +103,7 @@ async function main(): Promise<void> {
       readFacts: async () => ({ ssh: await readSshFacts(), insideInterfaces: readInsideInterfaces() }),
       events: firewallEvents(),
       readFrontDoorPorts,
+      readNetbootPorts,
       readMpiPeers,
     },
     readConfig,

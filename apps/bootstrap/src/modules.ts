@@ -12,6 +12,7 @@ import { statusModule } from "./local-api/module.ts";
 import { meshModule } from "./mesh/module.ts";
 import type { Module, ModuleContext } from "./module.ts";
 import { monitoringModule } from "./monitoring/module.ts";
+import { netbootModule } from "./netboot/module.ts";
 import { peerApiModule } from "./peer-api/module.ts";
 import { recoveryModule } from "./recovery/module.ts";
 import { snapshotsModule } from "./snapshots/module.ts";
@@ -38,6 +39,7 @@ export async function createModules(context: ModuleContext): Promise<readonly Mo
   );
   const images = add(new ImagesModule(context, { upgrade }));
   add(apiAccessModule(context));
+  add(netbootModule(context));
   add(addonsModule(context, { firewall, controlPlane }));
   const backup = add(backupModule(context, { controlPlane }));
   add(monitoringModule(context, { mesh, controlPlane, backup }));

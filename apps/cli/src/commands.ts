@@ -21,6 +21,7 @@ import { kubectl } from "./commands/kubectl.ts";
 import { key } from "./commands/key.ts";
 import { leave } from "./commands/leave.ts";
 import { members } from "./commands/members.ts";
+import { netboot } from "./commands/netboot.ts";
 import { pending } from "./commands/pending.ts";
 import { pause, plan, resume } from "./commands/plan.ts";
 import { recover } from "./commands/recover.ts";
@@ -40,7 +41,10 @@ const CLUSTER_GROUPS: readonly CommandGroup[] = [
     title: "Inspect the cluster",
     commands: [status, members, doctor, supportBundle, firewall, kubectl, kubeconfig, image],
   },
-  { title: "Add and remove nodes", commands: [joinKey, config, pending, approve, leave, join, revoke] },
+  {
+    title: "Add and remove nodes",
+    commands: [joinKey, config, netboot, pending, approve, leave, join, revoke],
+  },
   { title: "Manage users and software", commands: [user, group, env] },
   {
     title: "Maintain the cluster",

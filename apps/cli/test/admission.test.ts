@@ -49,6 +49,22 @@ describe("cluster-os pending and approve", () => {
     expect(machine.ran).to.deep.equal(["approve n-dddddddddd"]);
     expect(stdout).to.include(WAITING.nodeId);
   });
+
+  it("approve several nodes once each, and continue after one is rejected", async () => {
+    const machine = server();
+    const api = await machine.api();
+    const approve = (node: string) =>
+      node === "n-b" ? Promise.reject(new Error("no node named n-b is waiting")) : api.approve(node);
+    machine.api = () => Promise.resolve({ ...api, approve });
+    const { stdout, stderr, exitCode } = await onLab("approve n-a n-b n-c n-a", machine);
+    expect(machine.ran).to.deep.equal(["approve n-a", "approve n-c"]);
+    expect(stdout.match(/is approved/g)).to.have.length(2);
+    expect([stderr, exitCode]).to.deep.equal([
+      "cluster-os: cannot approve n-b: no node named n-b is waiting\n",
+      1,
+    ]);
+    expect((await onLab("approve", machine)).exitCode).to.equal(2);
+  });
 });
 
 describe("cluster-os join-key", () => {

@@ -13,6 +13,7 @@ export * from "./images/index.ts";
 export * from "./local-operations.ts";
 export * from "./support.ts";
 export * from "./local-api.ts";
+export * from "./netboot.ts";
 export * from "./node-status.ts";
 export * from "./objects/agent-access.ts";
 export * from "./objects/agent-policy.ts";

@@ -13,6 +13,8 @@ export interface DesiredFirewall {
   readonly openPorts: readonly PortRange[];
   /** Ports of JupyterHub's front door, while it runs on this node. They are never forwarded to pods. */
   readonly frontDoorPorts?: readonly PortRange[];
+  /** Ports of network boot, while this node offers it. */
+  readonly netbootPorts?: readonly PortRange[];
   /** Ports of LoadBalancer Services. They admit only what kube-proxy has translated, never traffic to a host process. */
   readonly loadBalancerPorts?: readonly PortRange[];
   /** Ports for MPI on the LAN, and the IPv4 addresses that may connect to them. */
@@ -90,7 +92,9 @@ function planInput(desired: DesiredFirewall): Chain {
     ...loadBalancers(desired),
     deny(desired, "the cluster's own addresses from elsewhere", is(payload("ip", "daddr"), anyOf(networks))),
     // After that deny rule, because haproxy also listens on the mesh address.
-    ...frontDoor(desired),
+    ...hostService("JupyterHub's front door", desired.frontDoorPorts),
+    // TFTP's data ports need no rule: the server sends the first packet from them.
+    ...hostService("network boot", desired.netbootPorts),
     ...directMpi(desired),
     ...(innerInterfaces.length === 0
       ? []
@@ -153,10 +157,10 @@ function loadBalancers({ loadBalancerPorts = [], clusterNetworks }: DesiredFirew
   );
 }
 
-function frontDoor({ frontDoorPorts = [] }: DesiredFirewall): readonly Rule[] {
+function hostService(comment: string, open: readonly PortRange[] = []): readonly Rule[] {
   return (["tcp", "udp"] as const).flatMap((protocol) => {
-    const ranges = frontDoorPorts.filter((range) => range.protocol === protocol);
-    return ranges.length === 0 ? [] : [accept("JupyterHub's front door", ports(protocol, ranges))];
+    const ranges = open.filter((range) => range.protocol === protocol);
+    return ranges.length === 0 ? [] : [accept(comment, ports(protocol, ranges))];
   });
 }
 

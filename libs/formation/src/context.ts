@@ -40,6 +40,8 @@ export interface FormationContext {
   /** The configured key plus, on a member, the cluster's newest. */
   readonly joinKeys: JoinKeys;
   readonly expect: number | undefined;
+  /** The only cluster that this node may join. If set, it never bootstraps one. */
+  readonly requiredClusterId?: string | undefined;
   /** This node's zone, if configured. */
   readonly zone: string | undefined;
   readonly serverLimits: () => ServerLimits;

@@ -138,6 +138,15 @@ describe("genesis", () => {
     }
   });
 
+  it("is never attempted by a node that requires a certain cluster", () => {
+    for (const joinKey of [undefined, "none" as const]) {
+      const world = new World();
+      const node = world.add({ ...(joinKey && { joinKey }), requiredClusterId: "0".repeat(32) });
+      world.run(130_000);
+      expect(node.clusterId).to.equal(undefined);
+    }
+  });
+
   it("completes if the proposer dies midway, and the proposer catches up when it returns", () => {
     const world = new World();
     const nodes = [1, 2, 3].map(() => world.add({ expect: 3 }));
@@ -280,6 +289,21 @@ describe("a join request", () => {
     admitAll(world, smaller);
     world.runUntil(() => newcomer.clusterId !== undefined, 30_000);
     expect(newcomer.clusterId).to.equal(smaller[0]!.clusterId);
+  });
+
+  it("goes only to the required cluster", () => {
+    const world = new World();
+    const larger = cluster(world);
+    const smaller = world.add({ expect: 1 });
+    world.isLinked = (from, to) =>
+      !([from, to].includes(smaller) && larger.some((one) => [from, to].includes(one)));
+    world.runUntil(() => smaller.clusterId !== undefined, 70_000);
+    const newcomer = world.add({ joinKey: "none", requiredClusterId: smaller.clusterId });
+    world.run(30_000);
+    expect(larger.flatMap((member) => member.of("application"))).to.deep.equal([]);
+    expect(newcomer.formation.stage).to.equal("pending");
+    admitAll(world, [smaller]);
+    world.runUntil(() => newcomer.clusterId === smaller.clusterId, 30_000);
   });
 
   it("is relayed by a worker in both directions", () => {

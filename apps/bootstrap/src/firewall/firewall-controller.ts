@@ -33,6 +33,8 @@ export interface FirewallControllerOptions {
   /** The addresses that may connect to the MPI ports; none while MPI uses the mesh. */
   readonly mpiPeers?: () => readonly string[];
   readonly loadBalancerPorts?: () => readonly string[];
+  /** The ports of network boot; none while it is off. */
+  readonly netbootPorts?: () => readonly string[];
   readonly logger: Logger;
 }
 
@@ -121,7 +123,11 @@ export class FirewallController {
     const peers = (addressPlan() && this.#options.mpiPeers?.()) ?? [];
     const balanced = this.#options.loadBalancerPorts?.() ?? [];
     const loadBalancerPorts = balanced.flatMap((text) => parsePortRange(text) ?? []);
-    return desired && planFirewall({ ...desired, loadBalancerPorts, mpi: { ports: MPI_PORTS, peers } });
+    const netbootPorts = (this.#options.netbootPorts?.() ?? []).flatMap((text) => parsePortRange(text) ?? []);
+    return (
+      desired &&
+      planFirewall({ ...desired, loadBalancerPorts, netbootPorts, mpi: { ports: MPI_PORTS, peers } })
+    );
   }
 
   #openPorts(): NonNullable<FirewallReport["openPorts"]> {

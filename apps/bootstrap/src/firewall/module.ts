@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { FRONT_DOOR_RUNNING_PATH, MPI_PEERS_PATH } from "@cluster-os/api";
+import { FRONT_DOOR_RUNNING_PATH, MPI_PEERS_PATH, NETBOOT_PORTS_PATH } from "@cluster-os/api";
 import { fileChanged } from "@cluster-os/host";
 import { readInsideInterfaces } from "@cluster-os/mesh/drivers";
 import { anyOf, distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
@@ -44,9 +44,10 @@ export async function firewallModule(context: ModuleContext): Promise<FirewallMo
     firewall.readFrontDoorPorts,
     changes.notify,
   );
+  const netboot = watchedList("netboot-ports", NETBOOT_PORTS_PATH, firewall.readNetbootPorts, changes.notify);
   // Before the first pass, or a restart would close these ports for a moment. The lists' loops log a failure.
   await Promise.all([ports.load(), loadBalancerPorts.load()]);
-  await Promise.allSettled([mpiPeers.round(), frontDoor.round()]);
+  await Promise.allSettled([mpiPeers.round(), frontDoor.round(), netboot.round()]);
 
   const servers = () => view.readyServers(view.epoch.epoch).filter((server) => server !== self);
   const sync = new PortSync({
@@ -67,6 +68,7 @@ export async function firewallModule(context: ModuleContext): Promise<FirewallMo
     mpiPeers: mpiPeers.current,
     loadBalancerPorts: () => loadBalancerPorts.current,
     frontDoorPorts: frontDoor.current,
+    netbootPorts: netboot.current,
     logger,
   });
   const clusterChanged = distinct(viewChanged, () => view.clusterId);
@@ -101,6 +103,7 @@ export async function firewallModule(context: ModuleContext): Promise<FirewallMo
       },
       mpiPeers,
       frontDoor,
+      netboot,
     ],
     routes: { firewall: () => controller.report() },
     onEffect: (effect) => {
@@ -114,7 +117,7 @@ interface WatchedList extends LoopSpec {
   readonly round: () => Promise<void>;
 }
 
-/** A loop that follows a list in one of node-agent's files. It is separate, so that an unreadable file does not block the firewall. */
+/** A loop that follows a list in another daemon's file. It is separate, so that an unreadable file does not block the firewall. */
 function watchedList(
   name: string,
   path: string,

@@ -16,6 +16,7 @@ export function openProtocol(
     sealing: keys.sealing,
     ...(config.joinKey !== undefined && { joinKey: fromBase64(config.joinKey) }),
     ...(config.expect !== undefined && { expect: config.expect }),
+    requiredClusterId: config.clusterId,
     ...(state && { state }),
     description,
     ...readSubnets(),

@@ -7,7 +7,7 @@ import { BACKUP_LAYOUT, INCOMPLETE_TAG, type Repository } from "./repository.ts"
 import type { Source } from "./source.ts";
 
 /** Unfinished work of the agents and of a restore. */
-const EXCLUDED = ["system/drafts", "system/restore", "system/environments/.*"];
+const EXCLUDED = ["system/drafts", "system/netboot", "system/restore", "system/environments/.*"];
 
 const Count = z.number().default(0);
 const Status = z.object({

@@ -75,13 +75,12 @@ export class JoinRequester {
 
   /** Verifies a join response. Returns undefined if it is not for this node, and throws if a record is invalid. */
   receive(bytes: Uint8Array, from: Address): Admitted | undefined {
-    const { sealing, joinKey, identity, store } = this.#context;
+    const { sealing, joinKey, identity } = this.#context;
     if (!this.#nonce) return undefined;
     const response = openJoinResponse(bytes, sealing, this.#nonce, joinKey);
     if (!response) return undefined;
     const genesis = openGenesis(response.genesis);
-    const known = store.state.genesis;
-    if (known && clusterIdOf(known) !== genesis.clusterId) return undefined;
+    if (!mayJoin(this.#context, genesis.clusterId)) return undefined;
     const isInitialMember = genesis.payload.founders.some(({ nodeId }) => nodeId === identity.nodeId);
     const authority = { clusterId: genesis.clusterId, authorityKey: genesis.payload.authorityKey };
     if (!isInitialMember) {
@@ -118,14 +117,26 @@ export class JoinRequester {
 
   /** Lists the members of clusters that this node may join. */
   #members(now: Instant): readonly Neighbour[] {
-    const { neighbours, joinKey, store, config, dissolutions } = this.#context;
-    const wanted = store.state.genesis && clusterIdOf(store.state.genesis);
+    const { neighbours, joinKey, config, dissolutions } = this.#context;
+    const wanted = wantedCluster(this.#context);
     return neighbours.seenSince(now - MEMBER_BEACONS * config.memberBeaconMs, ({ standing, clusterId }) => {
       if (clusterId === undefined || (wanted !== undefined && clusterId !== wanted)) return false;
       if (dissolutions.of(clusterId)) return false;
       return standing === "same-key" || !joinKey.isPresent;
     });
   }
+}
+
+/** The cluster that this node has learned of, or else the configured one unless that has been dissolved. */
+function wantedCluster({ store, requiredClusterId, dissolutions }: FormationContext): string | undefined {
+  if (store.state.genesis) return clusterIdOf(store.state.genesis);
+  return requiredClusterId !== undefined && !dissolutions.of(requiredClusterId)
+    ? requiredClusterId
+    : undefined;
+}
+
+export function mayJoin(context: FormationContext, clusterId: string): boolean {
+  return (wantedCluster(context) ?? clusterId) === clusterId;
 }
 
 /** Groups members by cluster, the largest first. The lowest cluster ID breaks ties. */

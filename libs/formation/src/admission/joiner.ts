@@ -2,7 +2,7 @@ import { SealError } from "@cluster-os/identity";
 import { openFounderSecrets, openGenesis, type FounderSecrets, type Genesis } from "@cluster-os/admission";
 import type { Address } from "@cluster-os/membership";
 import { equalBytes, type Instant } from "@cluster-os/std";
-import { JoinRequester } from "./join-requester.ts";
+import { JoinRequester, mayJoin } from "./join-requester.ts";
 import type { ReceivedBeacon } from "../discovery/beacon.ts";
 import type { BeaconSender } from "../discovery/beacon-sender.ts";
 import { diagnose, type FormationContext } from "../context.ts";
@@ -84,7 +84,7 @@ export class Joiner {
     if (store.state.genesis && !equalBytes(store.state.genesis, bytes)) {
       return diagnose(this.#context, { kind: "other-cluster", clusterId: genesis.clusterId }, now);
     }
-    if (this.#hasJoined) return;
+    if (this.#hasJoined || !mayJoin(this.#context, genesis.clusterId)) return;
     // Store it even if this node is not an initial member, so that it never bootstraps another cluster.
     if (!store.state.genesis) store.change({ genesis: bytes });
     if (!genesis.payload.founders.some(({ nodeId }) => nodeId === identity.nodeId)) return;

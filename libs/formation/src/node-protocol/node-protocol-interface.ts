@@ -57,6 +57,8 @@ export interface NodeProtocolOptions {
   readonly joinKey?: Uint8Array;
   /** How many nodes bootstrap the cluster together. By default, all that are visible once the set is stable. */
   readonly expect?: number;
+  /** The only cluster that this node may join. If set, it never bootstraps one. */
+  readonly requiredClusterId?: string | undefined;
   readonly description: OwnDescription;
   /** IPv4 CIDRs of this node's networks, which the address plan avoids. */
   readonly lanSubnets: readonly string[];

@@ -82,6 +82,7 @@ export class NodeProtocol {
       sealing: options.sealing,
       joinKey: ownJoinKey(options.joinKey, this.#store.state),
       expect: options.expect,
+      requiredClusterId: options.requiredClusterId,
       zone: options.description.zone,
       release: ownRelease(options.description.version),
       serverLimits: () => this.#self.serverLimits,

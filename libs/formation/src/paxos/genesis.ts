@@ -149,7 +149,8 @@ export class GenesisBallot {
 
   drive(now: Instant): void {
     this.#now = now;
-    if (!this.#context.store.mayBootstrap) return this.#runner.stop();
+    const { store, requiredClusterId } = this.#context;
+    if (!store.mayBootstrap || requiredClusterId !== undefined) return this.#runner.stop();
     this.#noteView(now);
     this.#noteNetworks(now);
     this.#runner.drive(now, this.#priority(now));

@@ -20,6 +20,7 @@ export const JOIN_KEY = new Uint8Array(32).fill(5);
 
 export interface TestNodeOptions {
   readonly expect?: number;
+  readonly requiredClusterId?: string | undefined;
   readonly zone?: string;
   readonly serverLimits?: readonly string[];
   /** Undefined selects the shared test key, and "none" selects no key. */
@@ -107,6 +108,7 @@ export class World {
       sealing: node.sealing,
       joinKey: new JoinKey(joinKey === "none" ? undefined : (joinKey ?? JOIN_KEY)),
       expect,
+      requiredClusterId: node.options.requiredClusterId,
       zone,
       serverLimits: () => node.options.serverLimits,
       rng: seededRng(number * 1000 + node.store.state.bootCounter),

@@ -1,0 +1,169 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { NETBOOT_UNIT } from "@cluster-os/api";
+import { delay, writeFileAtomic } from "@cluster-os/std/drivers";
+import { CommandError, UsageError, type Context } from "../command.ts";
+import { LOADERS } from "./dnsmasq.ts";
+import type { NetbootHost } from "./host.ts";
+import { withMedium } from "./medium.ts";
+import { Offer, offerPath, readJson, reportPath } from "./offer.ts";
+import { renderPublicConfig } from "./public-config.ts";
+import { readStatus } from "./status.ts";
+import { importImage, lock, selectImage, selectPackages, type Selection } from "./store.ts";
+
+/** RuntimeMaxSec of the unit must exceed it. */
+const MAX_SECONDS = 24 * 3600;
+const WAIT_MS = 120_000;
+const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
+
+type Timing = Pick<Context, "clock" | "pollMs">;
+type Content = Omit<Offer, "startedAt" | "endsAt" | "untilMs">;
+
+export function parseDuration(text: string): number {
+  const [, number = "0", unit = ""] = /^(\d{1,9})([smh])$/.exec(text) ?? [];
+  const seconds = Number(number) * (UNIT_SECONDS[unit] ?? 0);
+  if (seconds === 0)
+    throw new UsageError(
+      `--for must be a positive whole number with s, m or h, such as 90m, not ${JSON.stringify(text)}`,
+    );
+  if (seconds > MAX_SECONDS)
+    throw new UsageError("--for must be at most 24h; start network boot again when you need it");
+  return seconds;
+}
+
+/** Returns when the installer is offered. An offer of the same content only gets a new end, so that downloads continue. */
+export async function start(
+  host: NetbootHost,
+  seconds: number,
+  from: string | undefined,
+  timing: Timing,
+): Promise<void> {
+  requirePrograms(host);
+  const lans = [...host.lans()];
+  if (lans.length === 0)
+    throw new CommandError("this node has no IPv4 address on a LAN, which network boot needs", {
+      hint: "cluster-os doctor",
+    });
+  const clusterId = await host.clusterId();
+  if (clusterId === undefined)
+    throw new CommandError("this node is not in a cluster yet, so new PCs would have none to join", {
+      hint: "cluster-os status",
+    });
+  const config = renderPublicConfig(await host.config(), clusterId);
+  await host.unit.stopStore();
+  await using held = await lock(host.state, 5);
+  if (!held)
+    throw new CommandError(
+      "another `cluster-os netboot start` is running on this node; wait for it to finish",
+    );
+  const content = {
+    lans,
+    config,
+    loadersDirectory: host.loaders,
+    user: host.user,
+    ...(await findFiles(host, from)),
+  };
+  const running =
+    (await readStatus(host, timing.clock.wallTime())).state === "on" && readJson(offerPath(host.run), Offer);
+  const write = (startedAt: number): Promise<void> => {
+    const times = {
+      startedAt,
+      endsAt: host.uptime() + seconds,
+      untilMs: timing.clock.wallTime() + seconds * 1000,
+    };
+    return writeFileAtomic(offerPath(host.run), JSON.stringify({ ...content, ...times }), { mode: 0o644 });
+  };
+  if (running && from === undefined && canContinue(running, content, host.uptime(), seconds))
+    return write(running.startedAt);
+  await host.unit.stop();
+  await write(host.uptime());
+  await launch(host, seconds, timing);
+}
+
+function canContinue(running: Offer, content: Content, now: number, seconds: number): boolean {
+  const isSame = isDeepStrictEqual(
+    running,
+    JSON.parse(JSON.stringify({ ...running, packagesDirectory: undefined, ...content })),
+  );
+  return isSame && running.endsAt - now > 5 && now + seconds - running.startedAt <= MAX_SECONDS;
+}
+
+function requirePrograms({ dnsmasq, loaders }: NetbootHost): void {
+  const missing = [
+    ...(existsSync(dnsmasq) ? [] : ["dnsmasq-base"]),
+    ...([...LOADERS.values()].every((name) => existsSync(join(loaders, name))) ? [] : ["ipxe"]),
+  ];
+  if (missing.length > 0)
+    throw new CommandError(`network boot needs Debian's ${missing.join(" and ")}, which this node lacks`, {
+      hint: `apt-get install --no-install-recommends ${missing.join(" ")}`,
+    });
+}
+
+async function findFiles(
+  host: NetbootHost,
+  from: string | undefined,
+): Promise<Pick<Offer, "imageDirectory" | "packagesDirectory" | "summary">> {
+  const shared = await host.sharedDirectory();
+  const { image, source } =
+    (from === undefined ? await selectImage(host, shared) : undefined) ??
+    (await importFrom(host, shared, from));
+  const isAhead = image.release !== undefined && (await host.isOlder(host.version, image.release));
+  const packagesDirectory =
+    isAhead || image.release === host.version ? undefined : await selectPackages(host, shared);
+  const version = packagesDirectory === undefined ? image.release : host.version;
+  const advice = isAhead ? "upgrade the cluster first, or import" : "import";
+  const warning =
+    `PCs get ${version === undefined ? "an unknown version" : `version ${version}`}, but the cluster runs ${host.version}; ` +
+    `${advice} the cluster's stick image with \`cluster-os netboot start --from IMAGE\``;
+  return {
+    imageDirectory: image.directory,
+    ...(packagesDirectory !== undefined && { packagesDirectory }),
+    summary: {
+      ...(version !== undefined && { version }),
+      clusterVersion: host.version,
+      source,
+      warnings: version === host.version ? [] : [warning],
+    },
+  };
+}
+
+function importFrom(
+  host: NetbootHost,
+  shared: string | undefined,
+  from: string | undefined,
+): Promise<Selection> {
+  const source = from ?? host.pluggedMedium();
+  if (source === undefined) {
+    const where =
+      shared === undefined
+        ? "this node has no installer, and shared storage is not available"
+        : "the cluster has no installer to offer";
+    throw new CommandError(where, {
+      hint: "plug the stick into this node, or pass its image or the ISO: cluster-os netboot start --from FILE",
+    });
+  }
+  return withMedium(source, (image) => {
+    host.log(`Importing the installer from ${source} ...`);
+    return importImage(host, shared, image);
+  });
+}
+
+async function launch(host: NetbootHost, seconds: number, { clock, pollMs }: Timing): Promise<void> {
+  const [sinceMs, startedAt] = [clock.wallTime(), clock.now()];
+  await host.unit.start();
+  let problem = "the server did not start in time";
+  for (; clock.now() - startedAt < WAIT_MS; await delay(pollMs)) {
+    if (!(await host.unit.isActive())) {
+      // A very short offer can be over already.
+      if (clock.now() - startedAt >= seconds * 1000) return;
+      problem = (await host.unit.output(sinceMs)) || "the server has exited";
+      break;
+    }
+    if (!existsSync(reportPath(host.run))) continue;
+    if (await host.isFirewallOpen().catch(() => false)) return;
+    problem = "the firewall has not opened the ports; see `cluster-os firewall`";
+  }
+  await host.unit.stop();
+  throw new CommandError(`cannot start network boot: ${problem}`, { log: `journalctl -u ${NETBOOT_UNIT}` });
+}

@@ -1,0 +1,274 @@
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { NetbootStatus } from "@cluster-os/api";
+import { ClusterConfigFile, parseConfigFile } from "@cluster-os/config";
+import { describeError } from "@cluster-os/std";
+import { expect } from "chai";
+import { readImage, readPackages } from "../src/netboot/files.ts";
+import { lansOf, type NetbootHost } from "../src/netboot/host.ts";
+import { Offer, offerPath, readJson, reportPath } from "../src/netboot/offer.ts";
+import { FIELD_KINDS, renderPublicConfig } from "../src/netboot/public-config.ts";
+import { withSighting } from "../src/netboot/sightings.ts";
+import { start } from "../src/netboot/start.ts";
+import { readStatus, renderStatus } from "../src/netboot/status.ts";
+import { lock, moveToShared } from "../src/netboot/store.ts";
+import { writeBundle, writeImage } from "./netboot/fixtures.ts";
+import { type } from "./support.ts";
+
+const CLUSTER_ID = "0123456789e0123456789012345678e1";
+const NOW = Date.parse("2027-01-01T10:00:00Z");
+const LAN = { interface: "eth0", address: "192.0.2.1", netmask: "255.255.255.0" };
+
+describe("the config file that network boot serves", () => {
+  it("has a decision for every field", () => {
+    expect(FIELD_KINDS).to.have.all.keys(Object.keys(ClusterConfigFile.shape));
+  });
+
+  it("has the cluster and its public settings, and no secret", () => {
+    const config = parseConfigFile(`joinKey: ${Buffer.alloc(32, 7).toString("base64")}
+wifi: { ssid: home, password: wifi-secret }
+users: [{ name: ada, password: user-secret }]
+install: { erase: always }
+expect: 1
+vlan: 20
+label: first
+gossipPort: 9000
+timeoutScale: 3
+timeSources: []
+seeds: ["[fe80::1%eth0]:9000"]
+`);
+    for (const clusterId of [CLUSTER_ID, "0".repeat(32), `${"1".repeat(30)}e1`])
+      expect(parseConfigFile(renderPublicConfig(config, clusterId))).to.deep.equal({
+        clusterId,
+        gossipPort: 9000,
+        patience: 3,
+        timeSources: [],
+        seeds: ["[fe80::1%eth0]:9000"],
+      });
+  });
+});
+
+describe("cluster-os netboot", () => {
+  let work = "";
+  let host: NetbootHost;
+  let events: string[];
+  let [seconds, isActive] = [0, false];
+  const shared = (name = ""): string => join(work, "shared", name);
+  const timing = { clock: { now: () => (seconds += 1) * 1000, wallTime: () => NOW }, pollMs: 0 };
+  const begin = (change: Partial<NetbootHost> = {}, from?: string, duration = 3600) =>
+    start({ ...host, ...change }, duration, from, timing);
+  const failure = (attempt: Promise<unknown>) => attempt.then(() => "no error", describeError);
+  const withoutShared = { sharedDirectory: () => Promise.resolve(undefined) };
+
+  beforeEach(async () => {
+    work = await mkdtemp(join(tmpdir(), "netboot-"));
+    [events, isActive] = [[], false];
+    for (const name of ["dnsmasq", "undionly.kpxe", "snponly.efi"]) await writeFile(join(work, name), "");
+    host = {
+      version: "2",
+      run: join(work, "run"),
+      state: join(work, "state"),
+      localImage: join(work, "installer/live"),
+      bundles: join(work, "releases"),
+      loaders: work,
+      dnsmasq: join(work, "dnsmasq"),
+      user: "nobody",
+      log: () => undefined,
+      uptime: () => 100,
+      lans: () => [LAN],
+      pluggedMedium: () => undefined,
+      sharedDirectory: () => Promise.resolve(shared()),
+      freeBytes: () => Promise.resolve(1e12),
+      installedPackages: () => Promise.resolve(["cluster-os 2", "cluster-os-kubernetes 1"]),
+      isOlder: (one, than) => Promise.resolve(one < than),
+      config: () => Promise.resolve({}),
+      clusterId: () => Promise.resolve(CLUSTER_ID),
+      isFirewallOpen: () => Promise.resolve(true),
+      unit: {
+        isActive: () => Promise.resolve(isActive),
+        start: async () => {
+          events.push("start");
+          isActive = true;
+          await mkdir(join(host.run, "server"));
+          await writeFile(reportPath(host.run), JSON.stringify({ state: "on", pcs: [] }));
+        },
+        stop: () => ((isActive = false), rm(host.run, { recursive: true, force: true })),
+        stopStore: () => Promise.resolve(),
+        output: () => Promise.resolve("port 67 is in use"),
+      },
+    };
+  });
+
+  afterEach(() => rm(work, { recursive: true }));
+
+  it("rejects bad durations and options", async () => {
+    for (const bad of ["0m", "60", "1.5h", "1d", "1h30m", "25h", "1441m", "9999999999s", "-1h", ""]) {
+      const { exitCode, stderr } = await type(`netboot start --for=${bad}`);
+      expect([exitCode, stderr.startsWith("cluster-os: --for must be")], bad).to.deep.equal([2, true]);
+    }
+    for (const line of [
+      "netboot",
+      "netboot on",
+      "netboot stop --for 1h",
+      "netboot start --from=",
+      "netboot status -o x",
+    ])
+      expect((await type(line)).exitCode, line).to.equal(2);
+    expect((await type("netboot start")).stderr).to.include("the lab is down");
+  });
+
+  it("serves the local copy, and shows the offer only while it is current", async () => {
+    await writeImage(host.localImage, { release: "2" });
+    await begin(withoutShared);
+    const status = NetbootStatus.parse(await readStatus(host, NOW));
+    expect(renderStatus(status, NOW).split("\n").slice(0, 4)).to.deep.equal([
+      "Network boot is on until 2027-01-01T11:00:00Z (60 min left).",
+      "Address: 192.0.2.1 on eth0",
+      "Version: 2, from this node's disk",
+      "No PC has been seen yet.",
+    ]);
+    expect((await readStatus(host, NOW + 86_400_000)).until, "the clock was set").to.equal(
+      "2027-01-02T11:00:00Z",
+    );
+    expect((await readStatus({ ...host, lans: () => [] }, NOW)).warnings.join()).to.include(
+      "no longer has the address",
+    );
+    expect((await readStatus({ ...host, uptime: () => 3701 }, NOW)).state).to.equal("off");
+    isActive = false;
+    expect(renderStatus(await readStatus(host, NOW), NOW)).to.equal("Network boot is off.");
+  });
+
+  it("sets a new end without a restart, unless the offer changes or exceeds a day", async () => {
+    await writeImage(host.localImage, { release: "2" });
+    await begin();
+    await begin({}, undefined, 60);
+    expect([events.length, readJson(offerPath(host.run), Offer)?.endsAt]).to.deep.equal([1, 160]);
+    await begin({ uptime: () => 110 }, undefined, 86_400);
+    await begin({ lans: () => [{ ...LAN, address: "192.0.2.2" }] });
+    expect(events).to.have.length(3);
+  });
+
+  it("explains why it cannot start, and leaves nothing running", async () => {
+    expect(await failure(begin({ dnsmasq: "/none", loaders: "/none" }))).to.include(
+      "recommends dnsmasq-base ipxe",
+    );
+    expect(await failure(begin({ lans: () => [] }))).to.include("no IPv4 address");
+    expect(await failure(begin({ clusterId: () => Promise.resolve(undefined) }))).to.include(
+      "not in a cluster",
+    );
+    expect(await failure(begin())).to.match(/no installer to offer[^]*--from/);
+    expect(await failure(begin({}, join(work, "none")))).to.include("does not exist");
+    expect(await failure(begin({}, join(work, "dnsmasq")))).to.include("no volume labeled COS-BOOT");
+    await writeImage(join(work, "old"));
+    await rm(join(work, "old/boot.ipxe"));
+    expect(await failure(begin({}, join(work, "old")))).to.include("its release has no network boot");
+    await writeImage(host.localImage);
+    const dying = { ...host.unit, start: () => Promise.resolve() };
+    expect(await failure(begin({ unit: dying }))).to.include("port 67 is in use");
+    expect(await failure(begin({ isFirewallOpen: () => Promise.resolve(false) }))).to.include(
+      "the firewall has not",
+    );
+    expect(isActive).to.equal(false);
+  });
+
+  it("imports a plugged-in stick, locally if shared storage has no room, and keeps the last one if it is damaged", async () => {
+    const stick = join(work, "stick");
+    const squashfs = await writeImage(join(stick, "live"), { release: "2" });
+    const freeBytes = (directory: string) => Promise.resolve(directory === shared() ? 1e7 : 1e12);
+    await begin({ pluggedMedium: () => stick, freeBytes });
+    expect((await readStatus(host, NOW)).source).to.equal("local");
+    expect(await failure(begin({ freeBytes: () => Promise.resolve(1e7) }, stick))).to.include("too full");
+    await begin({}, stick);
+    expect([(await readStatus(host, NOW)).source, existsSync(host.localImage)]).to.deep.equal([
+      "shared",
+      false,
+    ]);
+    await writeFile(join(stick, "live/filesystem.squashfs"), squashfs.fill(0));
+    expect(await failure(begin({}, stick))).to.include("wrong checksum");
+    expect(await readdir(shared())).to.have.members(["live", "lock"]);
+    expect(await readImage(shared("live"))).to.include({ builtAt: 1 });
+  });
+
+  it("adds the installed packages of the last bundle to an older image, or warns", async () => {
+    await writeImage(host.localImage, { release: "1" });
+    await begin();
+    expect((await readStatus(host, NOW)).warnings.join()).to.include(
+      "PCs get version 1, but the cluster runs 2",
+    );
+    await writeBundle(host.bundles, "2", {
+      "cluster-os": "2",
+      "cluster-os-kubernetes": "2",
+      "cluster-os-k3s": "2",
+      libc6: "2",
+    });
+    await begin();
+    expect(await readStatus(host, NOW)).to.deep.include({ version: "2", warnings: [] });
+    const index = readPackages(readJson(offerPath(host.run), Offer)?.packagesDirectory ?? "");
+    expect(index?.packages.map(({ file }) => file)).to.deep.equal(["cluster-os.deb", "libc6.deb"]);
+    await writeImage(host.localImage, { release: "3" });
+    await begin();
+    expect((await readStatus(host, NOW)).warnings.join()).to.match(/version 3.*upgrade the cluster first/);
+  });
+
+  describe("store", () => {
+    it("moves the image and the packages to shared storage, for root only", async () => {
+      await writeImage(host.localImage, { release: "1" });
+      await writeBundle(host.bundles, "2", { "cluster-os": "2" });
+      await moveToShared(host);
+      expect([existsSync(host.localImage), (await stat(shared())).mode & 0o777]).to.deep.equal([
+        false,
+        0o700,
+      ]);
+      expect(await readdir(host.state)).to.include("last.bundle-2.stored");
+      await begin({ bundles: "/none" });
+      expect(await readStatus(host, NOW)).to.include({ version: "2", source: "shared" });
+    });
+
+    it("keeps the local copy without shared storage, without room, and while another node copies", async () => {
+      await writeImage(host.localImage);
+      await moveToShared({ ...host, ...withoutShared });
+      await moveToShared({ ...host, freeBytes: () => Promise.resolve(1e7) });
+      await using _other = await lock(shared(), 0);
+      await moveToShared(host);
+      expect([existsSync(host.localImage), await readdir(shared())]).to.deep.equal([true, ["lock"]]);
+    });
+
+    it("keeps the newest intact image, and deletes the other copies", async () => {
+      for (const builtAt of [5, 5, 3, 7, 9]) {
+        const squashfs = await writeImage(host.localImage, { builtAt });
+        if (builtAt === 9)
+          await writeFile(join(host.localImage, "filesystem.squashfs"), squashfs.fill(0, 100));
+        await moveToShared(host);
+        expect(await readImage(shared("live"))).to.include({ builtAt: builtAt < 7 ? 5 : 7 });
+        expect(await readdir(join(host.localImage, ".."))).to.deep.equal([]);
+      }
+    });
+  });
+
+  it("uses one address of each LAN interface", () => {
+    const v4 = (address: string, netmask = LAN.netmask) => ({
+      family: "IPv4" as const,
+      address,
+      netmask,
+      internal: false,
+    });
+    const interfaces = {
+      eth0: [v4("169.254.1.1"), v4("192.0.2.50", "255.255.255.255"), v4(LAN.address), v4("192.0.2.51")],
+      "eth0:1": [v4("192.0.2.52")],
+      eth1: [],
+      cos0: [v4("10.86.0.1")],
+    };
+    expect(lansOf(interfaces, (name) => name !== "cos0")).to.deep.equal([LAN]);
+  });
+
+  it("lists a bounded number of PCs", () => {
+    const seen = Array.from({ length: 300 }, (_, mac) => ({
+      mac: `${mac}`,
+      stage: "offered" as const,
+      seenAt: "",
+    }));
+    expect([...seen, ...seen.slice(-3)].reduce(withSighting, [])).to.deep.equal(seen.slice(-256));
+  });
+});
