@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { CONFIG_FILE_PATH } from "@cluster-os/config";
 import { expect } from "chai";
 import { applyConfigFile } from "../../src/setup/apply.ts";
+import { idleHost } from "../setup-host.ts";
 import { Bench, GB, KEY, sh, type Loop } from "./bench.ts";
 
 const SSH_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPQJfVL0mGg8DWRZrCCqR92/DtQDn7JhalnBE03wPhvk you@laptop";
@@ -42,7 +43,7 @@ describe("the repair of an installed node", function () {
 
     const root = fs.mkdtempSync(join(bench.directory, "node-"));
     sh("mount", [`${disk.path}p3`, root]);
-    await applyConfigFile({ root, reload: async () => undefined, log: () => undefined });
+    await applyConfigFile(idleHost(root));
     expect(fs.statSync(join(root, CONFIG_FILE_PATH)).mode & 0o777).to.equal(0o600);
     expect(fs.readFileSync(join(root, "root/.ssh/authorized_keys"), "utf8")).to.contain(SSH_KEY);
     expect(fs.readFileSync(join(root, "var/lib/iwd/lab.psk"), "utf8")).to.contain("correct-horse");
