@@ -37,7 +37,9 @@ enable_emulation() {
       return 1
     fi
     # systemd does the same at boot, but a container or a CI runner may not run it.
-    { [ -e "$registry/register" ] || mount -t binfmt_misc binfmt_misc "$registry"; } && cat "$rule" >"$registry/register"
+    [ -e "$registry/register" ] || mount -t binfmt_misc binfmt_misc "$registry" || return
+    # A new /proc hides the host's mount, but the kernel still has the entry.
+    [ -e "$entry" ] || cat "$rule" >"$registry/register"
   fi
   # With the flag F, the kernel keeps the emulator open, so a chroot needs no copy of it.
   if ! grep -qsx enabled "$entry" || ! grep -qs '^flags: .*F' "$entry"; then
