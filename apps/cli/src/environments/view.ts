@@ -30,9 +30,7 @@ export function viewOf({ metadata, status = {} }: SoftwareEnvironmentObject): En
 }
 
 /** The state of each architecture. Its `architecture` is undefined in a cluster that has only amd64. */
-export function variantsOf(
-  view: EnvironmentView,
-): readonly (EnvironmentState & { stage: string })[] {
+export function variantsOf(view: EnvironmentView): readonly (EnvironmentState & { stage: string })[] {
   return view.architectures ?? [view];
 }
 

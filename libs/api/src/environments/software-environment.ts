@@ -154,7 +154,9 @@ export const SoftwareEnvironmentStatus = Status.extend({
 export type SoftwareEnvironmentStatus = z.infer<typeof SoftwareEnvironmentStatus>;
 
 /** What the status and each of its architectures have in common. */
-export type EnvironmentState = { readonly [Key in keyof EnvironmentVariant]?: EnvironmentVariant[Key] | undefined };
+export type EnvironmentState = {
+  readonly [Key in keyof EnvironmentVariant]?: EnvironmentVariant[Key] | undefined;
+};
 
 /** Returns the state of one architecture. A status without `architectures` describes amd64. */
 export function environmentVariantOf(
