@@ -7,6 +7,7 @@ NODES ?= 3
 # Can be set only on the command line.
 FEATURES =
 FILES =
+BRIDGE =
 MINUTES ?= 30
 # Can be set only on the command line, because CONFIG is a common name in the environment.
 CONFIG =
@@ -96,7 +97,7 @@ clean: ## Remove build and test output (caches in ~/.cache/cluster-os stay)
 SLOW_NODES = $(shell [ "$(FEATURES)" = none ] || [ "$$(nproc)" -ge $(NODES) ] || echo "--config-line 'timeoutScale: 3'")
 
 cluster: node ## Boot NODES machines (default 3) on this host as a cluster with FEATURES (default all), then run an MPI job
-	cluster-os up --nodes $(NODES) $(addprefix --features ,$(FEATURES)) $(addprefix --storage-sizes ,$(STORAGE_SIZES)) $(SLOW_NODES) --mpi
+	cluster-os up --nodes $(NODES) $(addprefix --features ,$(FEATURES)) $(addprefix --storage-sizes ,$(STORAGE_SIZES)) $(addprefix --bridge ,$(BRIDGE)) $(SLOW_NODES) --mpi
 
 lab-update: node_modules ## Put new code on that cluster: ONLY="<packages, or apps such as storage-agent>" (default: its packages)
 	node --conditions=@cluster-os/source e2e/update-lab.ts $(ONLY)
