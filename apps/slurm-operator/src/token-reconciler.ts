@@ -57,8 +57,10 @@ export class TokenReconciler {
 
   /** `key` is NAMESPACE/NAME. */
   readonly reconcile = async (key: string, signal: AbortSignal): Promise<Outcome> => {
-    const { tokens, slurmClusters, clusterUsers, clock } = this.#options;
-    const token = tokens.get(key);
+    const { client, tokens, slurmClusters, clusterUsers, clock } = this.#options;
+    const cached = tokens.get(key);
+    // The cache can lack the status of the previous pass, and the token would then be replaced with another one.
+    const token = cached && (await client.find(SLURM_TOKEN, cached.metadata, { signal }));
     // Garbage collection deletes the Secret together with its SlurmToken.
     if (!token || token.metadata.deletionTimestamp !== undefined) return DONE;
     const cluster = slurmClusters.get(SLURM_CLUSTER_NAME);

@@ -11,7 +11,7 @@ import {
 import { KubeError, type KubeClient } from "@cluster-os/kube";
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
-import { TokenReconciler } from "../src/token-reconciler.ts";
+import { SLURM_TOKEN, TokenReconciler } from "../src/token-reconciler.ts";
 import { NOW } from "./fixtures.ts";
 
 const KEY = { generation: 1, secret: new Uint8Array(128), madeAt: new Date(NOW).toISOString() };
@@ -34,10 +34,12 @@ class Harness {
   rejection: KubeError | undefined;
   /** How many more writes succeed before all fail. */
   writesLeft = Infinity;
+  nowMs = NOW;
 
   readonly #reconciler = new TokenReconciler({
     client: this.#client(),
-    tokens: { get: () => this.#token() },
+    // A cache that has seen no status yet.
+    tokens: { get: () => this.#token(undefined) },
     slurmClusters: {
       get: () =>
         ({
@@ -53,7 +55,7 @@ class Harness {
           : undefined,
     },
     clusterUsers: { list: () => this.users },
-    clock: { now: () => 0, wallTime: () => NOW },
+    clock: { now: () => 0, wallTime: () => this.nowMs },
     logger: silentLogger,
   });
 
@@ -65,7 +67,7 @@ class Harness {
     return this.status?.conditions?.[0]?.reason;
   }
 
-  #token(): SlurmTokenObject {
+  #token(status: SlurmTokenStatus | undefined): SlurmTokenObject {
     const metadata = { name: "ada", namespace: "default", uid: "1", generation: 1 };
     const spec = { user: "ada" };
     return {
@@ -73,13 +75,14 @@ class Harness {
       kind: "SlurmToken",
       metadata,
       spec,
-      ...(this.status && { status: this.status }),
+      ...(status && { status }),
     };
   }
 
   #client(): KubeClient {
     return {
-      find: () => Promise.resolve(KEYS),
+      find: (resource: unknown) =>
+        Promise.resolve(resource === SLURM_TOKEN ? this.#token(this.status) : KEYS),
       apply: async (
         _resource: unknown,
         object: { status?: SlurmTokenStatus; data?: Record<string, string> },
@@ -140,6 +143,15 @@ describe("the Secret of a SlurmToken", () => {
     harness.controller = undefined;
     await harness.reconcile();
     expect(harness.reason).to.equal("Issued");
+  });
+
+  it("keeps its token in a pass that starts before the cache has the status", async () => {
+    const harness = new Harness();
+    await harness.reconcile();
+    const { secret, status } = harness;
+    harness.nowMs += 1000;
+    await harness.reconcile();
+    expect([harness.secret, harness.status]).to.deep.equal([secret, status]);
   });
 
   it("is unchanged while the SlurmCluster is invalid", async () => {
