@@ -22,7 +22,7 @@ export function readChannels(
   defaultChannels: readonly string[],
 ): Channels {
   const resolve = (entry: Entry): readonly string[] => {
-    const channel = entry.text.replace(/(\/(linux-64|noarch))?\/?$/, "");
+    const channel = entry.text.replace(/(\/(linux-64|linux-aarch64|noarch))?\/?$/, "");
     if (channel === "nodefaults") return [];
     if (isDefaults(channel)) {
       if (defaultChannels.length > 0) return defaultChannels;

@@ -48,6 +48,11 @@ describe("environment.yml", () => {
     });
   }
 
+  it("removes the platform of any node from a channel", () => {
+    for (const platform of ["linux-64", "linux-aarch64", "noarch"])
+      expect(read(conda(`nvidia/${platform}::cuda`)).channels).to.deep.equal(["conda-forge", "nvidia"]);
+  });
+
   it("uses conda-forge if no channel is listed", () => {
     expect(read(conda("nvidia/linux-64::cuda")).channels).to.deep.equal(["conda-forge", "nvidia"]);
     expect(read(channel("nodefaults")).channels).to.deep.equal(["conda-forge"]);
