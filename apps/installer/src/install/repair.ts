@@ -46,11 +46,17 @@ export async function repairNode(
   screen.show("Repair complete. The node uses the new settings when it starts.");
 }
 
-/** The installations that have the stick's join key. Throws if there is none. */
+/** A node that was installed over the network has no join key, so its cluster's ID takes that place. */
+function isOfSameCluster(node: ClusterConfigFile, stick: ClusterConfigFile): boolean {
+  if (node.joinKey !== undefined) return node.joinKey === stick.joinKey;
+  return node.clusterId !== undefined && node.clusterId === stick.clusterId;
+}
+
+/** The installations that belong to the stick's cluster. Throws if there is none. */
 async function findNodes(
   screen: Screen,
   disks: readonly InspectedDisk[],
-  { joinKey }: ClusterConfigFile,
+  stick: ClusterConfigFile,
   workDirectory: string,
 ): Promise<readonly Node[]> {
   const installed = disks.filter(({ contents }) => contents.kind === "installed");
@@ -60,12 +66,11 @@ async function findNodes(
       "To install it, restart and choose the first entry of the stick's menu.",
     );
   }
-  const nodes: Node[] = [];
+  const found: Node[] = [];
   for (const disk of installed) {
     try {
       const text = decodeConfigFile((await readInstalledConfig(disk, workDirectory)) ?? Buffer.alloc(0));
-      const config = parseConfigFile(text);
-      if (joinKey !== undefined && config.joinKey === joinKey) nodes.push({ disk, text, config });
+      found.push({ disk, text, config: parseConfigFile(text) });
     } catch (error) {
       if (!(error instanceof ConfigFileError)) throw error;
       screen.show(`The join key on ${disk.path} is unknown, because its config file is not valid:`);
@@ -73,7 +78,14 @@ async function findNodes(
         screen.show(`  ${line === undefined ? "" : `line ${line}: `}${message}`);
     }
   }
+  const nodes = found.filter(({ config }) => isOfSameCluster(config, stick));
   if (nodes.length > 0) return nodes;
+  if (found.some(({ config }) => config.joinKey === undefined && config.clusterId !== undefined)) {
+    throw new InstallError(
+      "this node has no join key, and the stick does not have its clusterId. The node keeps its settings.",
+      "Run `cluster-os status -o json` on another node, and add its clusterId to cluster-os.yaml on this stick.",
+    );
+  }
   throw new InstallError(
     "the stick does not have the join key of this node's config file. The node keeps its settings.",
     "Use the stick that installed this PC, or copy the joinKey line from another node's config file to this stick.",

@@ -79,6 +79,22 @@ describe("the repair of an installed node", function () {
     }
   });
 
+  it("finds a node that was installed over the network by its clusterId, and no other", async () => {
+    const [own, other] = [`clusterId: ${"a".repeat(32)}\n`, `clusterId: ${"b".repeat(32)}\n`];
+    for (const [onNode, onStick, message] of [
+      [own, `joinKey: ${KEY}\n`, "does not have its clusterId"],
+      [own, other, "does not have its clusterId"],
+      [`${ON_NODE}${own}`, own, "does not have the join key"],
+    ] as const) {
+      write(`${disk.path}p3`, CONFIG_FILE_PATH, onNode);
+      expect((await repair(`${onStick}${CORRECTED}`, [])).screen).to.contain(message);
+      expect(nodeFile()).to.equal(onNode);
+    }
+    write(`${disk.path}p3`, CONFIG_FILE_PATH, `${own}sshKeys: []\n`);
+    await repair(`joinKey: ${KEY}\n${own}sshKeys: [${SSH_KEY}]\n`);
+    expect(nodeFile()).to.equal(`${own}sshKeys:\n  - "${SSH_KEY}"\n`);
+  });
+
   it("has the new file on the disk when it reports success", async () => {
     const cut = join(bench.directory, "cut");
     write(`${stick.path}p1`, "cluster-os.yaml", `joinKey: ${KEY}\n${CORRECTED}`);
