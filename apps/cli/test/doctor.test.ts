@@ -616,6 +616,17 @@ describe("doctor reads", () => {
     expect(parseInterfaces(text, { wireless: ["wlan0"], used: [] })).to.deep.equal([ETH0, WLAN0]);
   });
 
+  it("a VLAN in place of its NIC, unless that has an address or is switched off", () => {
+    const up = { flags: ["UP", "LOWER_UP"], addr_info: [{ local: "fe80::1" }] };
+    const vlan = { ifname: "vlan20-abcdef", ...up, link: "eth0", linkinfo: { info_kind: "vlan" } };
+    const names = (nic: object) =>
+      parseInterfaces(JSON.stringify([{ ifname: "eth0", ...nic }, vlan]), { wireless: [], used: [] }).map(
+        ({ name }) => name,
+      );
+    expect(names({ ...up, addr_info: [] })).to.deep.equal([vlan.ifname]);
+    for (const nic of [up, { flags: [] }]) expect(names(nic)).to.deep.equal(["eth0", vlan.ifname]);
+  });
+
   it("which bridges lead to a network, from their ports and from bootstrap's interfaces", () => {
     const up = { flags: ["UP", "LOWER_UP"], addr_info: [{ local: "fe80::1" }] };
     const bridge = (ifname: string) => ({ ifname, ...up, linkinfo: { info_kind: "bridge" } });

@@ -22,6 +22,8 @@ interface IpAddressEntry {
   readonly flags: readonly string[];
   /** The bridge that it is a port of. */
   readonly master?: string;
+  /** The parent of a VLAN. */
+  readonly link?: string;
   readonly linkinfo?: { readonly info_kind?: string };
   readonly addr_info?: readonly { readonly local?: string }[];
 }
@@ -39,6 +41,7 @@ export function parseInterfaces(
     .filter(
       (link) => used.includes(link.ifname) || linkScopeOf(link.ifname, bridgeOf(link, links)) === "network",
     )
+    .filter((link) => !carriesOnlyVlans(link, links))
     .map(({ ifname, flags, addr_info: addresses = [] }) => ({
       name: ifname,
       isUp: flags.includes("UP"),
@@ -46,6 +49,15 @@ export function parseInterfaces(
       isWireless: wireless.includes(ifname),
       addresses: addresses.flatMap(({ local }) => (local === undefined ? [] : [local])),
     }));
+}
+
+/** Such a NIC needs no address, and its VLANs show whether it has a link. */
+function carriesOnlyVlans(
+  { ifname, flags, addr_info: addresses = [] }: IpAddressEntry,
+  links: readonly IpAddressEntry[],
+): boolean {
+  const hasVlan = links.some(({ link, linkinfo }) => link === ifname && linkinfo?.info_kind === "vlan");
+  return hasVlan && flags.includes("UP") && addresses.length === 0;
 }
 
 /**
