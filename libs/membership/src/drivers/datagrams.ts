@@ -27,9 +27,9 @@ export class Datagrams implements AsyncDisposable {
   /** Undefined on a kernel without IPv6. */
   readonly #v6: Socket | undefined;
   readonly #v4: Socket;
-  /** By IPv4 address. */
+  /** By {@link linkOf}. */
   readonly #senders = new Map<string, Socket>();
-  /** The links on which the group was joined: interface names for IPv6, addresses for IPv4. */
+  /** The links on which the group was joined: interface names for IPv6, {@link linkOf} for IPv4. */
   readonly #joined = new Set<string>();
   #interfaces: readonly NetworkInterface[] = [];
 
@@ -65,7 +65,7 @@ export class Datagrams implements AsyncDisposable {
       if (this.#v6 && addresses.some(({ family }) => family === "IPv6"))
         this.#transmit(this.#v6, bytes, port, `${GROUP_V6}%${name}`);
       for (const { address, cidr, family } of addresses) {
-        const sender = family === "IPv4" ? this.#senders.get(address) : undefined;
+        const sender = family === "IPv4" ? this.#senders.get(linkOf(name, address)) : undefined;
         if (!sender) continue;
         this.#transmit(sender, bytes, port, GROUP_V4);
         const broadcast = broadcastAddress(cidr);
@@ -78,12 +78,18 @@ export class Datagrams implements AsyncDisposable {
   async use(interfaces: readonly NetworkInterface[]): Promise<void> {
     this.#interfaces = interfaces;
     const links = interfaces.filter(({ addresses }) => addresses.some(({ family }) => family === "IPv6"));
-    const v4 = interfaces.flatMap(({ addresses }) => addresses.filter(({ family }) => family === "IPv4"));
-    const present = new Set([...links.map(({ name }) => name), ...v4.map(({ address }) => address)]);
+    const v4 = new Map(
+      interfaces.flatMap(({ name, addresses }) =>
+        addresses
+          .filter(({ family }) => family === "IPv4")
+          .map(({ address }) => [linkOf(name, address), address] as const),
+      ),
+    );
+    const present = new Set([...links.map(({ name }) => name), ...v4.keys()]);
     for (const gone of [...this.#joined].filter((one) => !present.has(one))) this.#joined.delete(gone);
     for (const { name } of links) this.#join(name, () => this.#v6?.addMembership(GROUP_V6, `::%${name}`));
-    for (const { address } of v4) this.#join(address, () => this.#v4.addMembership(GROUP_V4, address));
-    await this.#syncSenders(new Set(v4.map(({ address }) => address)));
+    for (const [link, address] of v4) this.#join(link, () => this.#v4.addMembership(GROUP_V4, address));
+    await this.#syncSenders(v4);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -103,20 +109,20 @@ export class Datagrams implements AsyncDisposable {
     }
   }
 
-  async #syncSenders(addresses: ReadonlySet<string>): Promise<void> {
-    for (const [address, socket] of this.#senders) {
-      if (addresses.has(address)) continue;
-      this.#senders.delete(address);
+  async #syncSenders(addresses: ReadonlyMap<string, string>): Promise<void> {
+    for (const [link, socket] of this.#senders) {
+      if (addresses.has(link)) continue;
+      this.#senders.delete(link);
       socket.close();
     }
-    for (const address of addresses) {
-      if (this.#senders.has(address)) continue;
+    for (const [link, address] of addresses) {
+      if (this.#senders.has(link)) continue;
       try {
         const socket = await bind(createSocket({ type: "udp4", reuseAddr: true }), address, this.#options);
         socket.setMulticastInterface(address);
         socket.setMulticastTTL(1);
         socket.setBroadcast(true);
-        this.#senders.set(address, socket);
+        this.#senders.set(link, socket);
       } catch (error) {
         this.#options.errorLog.report("opening a socket for an address", error);
       }
@@ -133,6 +139,11 @@ export class Datagrams implements AsyncDisposable {
       logError(error);
     }
   }
+}
+
+/** The kernel looks up an address's interface only once, and the address can move to another, such as a VLAN. */
+function linkOf(name: string, address: string): string {
+  return `${address}%${name}`;
 }
 
 async function bindIpv6(options: DatagramsOptions): Promise<Socket | undefined> {
