@@ -7,6 +7,7 @@ import { execa } from "execa";
 
 const PROGRAM = join(import.meta.dirname, "../../../infra/systemd/libexec/api-address");
 const CLIENT_ID = "00aabbccdd";
+const LAN = "vlan20-abcdef";
 const DNSMASQ =
   "dnsmasq -d -C /dev/null --port=0 --leasefile-ro --no-ping --dhcp-authoritative --dhcp-range=192.0.2.100,192.0.2.150";
 
@@ -45,12 +46,14 @@ describe("the API's floating address, with real DHCP and ARP in private namespac
       "ip link add lan up address 02:00:00:00:00:01 type bridge; ip address add 192.0.2.1/24 dev lan",
     );
     for (const [index, pid] of [first, second].entries()) {
-      await run(router, `ip link add p${pid} up master lan type veth peer name eth0 netns ${pid}`);
+      await run(router, `ip link add p${pid} up master lan type veth peer name ${LAN} netns ${pid}`);
+      // As on a VLAN, the NIC itself has no address.
+      await run(pid, "ip link add eth0 up type veth peer name cable; ip link set cable up");
       await run(
         pid,
-        `ip link set lo up; ip link set eth0 up; ip address add 192.0.2.${index + 2}/24 dev eth0`,
+        `ip link set lo up; ip link set ${LAN} up; ip address add 192.0.2.${index + 2}/24 dev ${LAN}`,
       );
-      await until("a carrier", async () => (await run(pid, "ip link show eth0")).includes("state UP"));
+      await until("a carrier", async () => (await run(pid, `ip link show ${LAN}`)).includes("state UP"));
     }
     start(router, DNSMASQ);
   });
@@ -80,7 +83,7 @@ describe("the API's floating address, with real DHCP and ARP in private namespac
     const responds = () => run(router, `busybox ping -c1 -W1 ${address}`).catch(() => false);
     start(first, `"$0" hold ${address} ${CLIENT_ID}`);
     await until("a ping response", responds);
-    const [, label = "eth0"] = /(\S+)\\/.exec(await shown(first)) ?? [];
+    const [, label = LAN] = /(\S+)\\/.exec(await shown(first)) ?? [];
     expect(isUnderlayInterface(label), label).to.equal(false);
     expect(await run(first, `ip link show ${label}`), "a device that MPI skips").to.contain("state DOWN");
 

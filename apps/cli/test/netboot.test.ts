@@ -261,6 +261,9 @@ describe("cluster-os netboot", () => {
       cos0: [v4("10.86.0.1")],
     };
     expect(lansOf(interfaces, (name) => name !== "cos0")).to.deep.equal([LAN]);
+    expect(lansOf({ eth0: [], "vlan20-abcdef": [v4(LAN.address)] }, () => true)).to.deep.equal([
+      { ...LAN, interface: "vlan20-abcdef" },
+    ]);
   });
 
   it("lists a bounded number of PCs", () => {

@@ -228,6 +228,15 @@ describe("planFirewall", () => {
     expect(planFirewall(open).chains[1]).to.deep.equal(planFirewall(closed).chains[1]);
   });
 
+  it("treats a VLAN like any other LAN interface", () => {
+    const onVlan = (packet: Partial<Packet>) => arriving({ ...packet, iifname: "vlan20-abcdef" });
+    for (const { name, packet, isAccepted } of ROWS.filter(({ packet }) => packet.iifname === undefined))
+      expect(decisionFor(DESIRED, onVlan(packet)), name).to.equal(isAccepted ? "accept" : "drop");
+    const hub = { ...DESIRED, frontDoorPorts: [{ protocol: "udp", first: 5353, last: 5353 }] } as const;
+    const mdns = onVlan({ destination: "224.0.0.251", protocol: "udp", destinationPort: 5353 });
+    expect(decisionFor(hub, mdns)).to.equal("accept");
+  });
+
   it("drops nothing in observe mode, and has the same counters", () => {
     const observing: DesiredFirewall = { ...DESIRED, mode: "observe" };
     for (const { packet } of ROWS) expect(decisionFor(observing, arriving(packet))).to.equal("accept");

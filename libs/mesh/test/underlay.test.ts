@@ -19,6 +19,7 @@ const CASES: readonly {
     names: ["eth0", "enp3s0", "enx001122334455", "wlan0", "bond0", "ib0", "site0", "green0"],
     scope: "network",
   },
+  { what: "a VLAN", names: ["vlan20-abcdef", "eth0.20"], scope: "network" },
   {
     what: "a tunnel, or an interface of the cluster or of Kubernetes",
     names: ["tun3", "tunl0", "tap0", "wg0", "vxlan7", "gre0", "sit0", "ip6tnl0"].concat([
@@ -99,6 +100,8 @@ describe("interfaces in /sys and /proc", () => {
     await link("br-four", "bridge/stp_state", "brif/veth2");
     await link("br-six", "bridge/stp_state", "brif/veth3");
     await link("ve-build");
+    await link("eth1", "upper_vlan20-abcdef");
+    await link("vlan20-abcdef", "lower_eth1");
     await put(
       "proc/net/route",
       [
@@ -120,7 +123,7 @@ describe("interfaces in /sys and /proc", () => {
   after(() => rm(root, { recursive: true }));
 
   it("classifies a bridge by its ports and routes, and omits bridge ports from the inside interfaces", () => {
-    for (const name of ["br-lan", "br-four", "br-six", "eth0"])
+    for (const name of ["br-lan", "br-four", "br-six", "eth0", "vlan20-abcdef"])
       expect(isUnderlayInterface(name, root), name).to.equal(true);
     expect(isUnderlayInterface("br-guests", root)).to.equal(false);
     expect(readInsideInterfaces(root)).to.deep.equal(["br-guests", "ve-build"]);

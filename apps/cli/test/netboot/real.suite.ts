@@ -24,6 +24,8 @@ import type { PxeReply, PxeRequest } from "./pxe-client.ts";
 const NODE = [process.execPath, "--conditions=@cluster-os/source"];
 const UNIT = join(import.meta.dirname, "../../../../infra/systemd/cluster-os-netboot.service");
 const [SERVER, PC] = ["192.0.2.1", "192.0.2.9"];
+/** dnsmasq uses the name as a tag too. The interface is a veth, because the kernel may lack VLANs. */
+const VLAN = "vlan20-abcdef";
 const BASE = `http://${SERVER}:296`;
 
 describe("network boot, with the real dnsmasq and firewall in private namespaces", function () {
@@ -93,7 +95,7 @@ describe("network boot, with the real dnsmasq and firewall in private namespaces
       untilMs: 0,
       lans: [
         { interface: "eth1", address: "198.51.100.1", netmask: "255.255.255.0" },
-        { interface: "eth0", address: SERVER, netmask: "255.255.255.0" },
+        { interface: VLAN, address: SERVER, netmask: "255.255.255.0" },
       ],
       imageDirectory: live,
       packagesDirectory: packages,
@@ -104,7 +106,7 @@ describe("network boot, with the real dnsmasq and firewall in private namespaces
     };
     for (const namespace of [node, pc]) await execa("ip", ["netns", "add", namespace]);
     const script = `ip link set lo up
-      ip link add eth0 up type veth peer name eth0 address 02:00:00:00:01:07 netns ${pc}; ip address add ${SERVER}/24 dev eth0
+      ip link add ${VLAN} up type veth peer name eth0 address 02:00:00:00:01:07 netns ${pc}; ip address add ${SERVER}/24 dev ${VLAN}
       ip link add eth1 up type veth peer name cni0; ip link set cni0 up
       ip address add 198.51.100.1/24 dev eth1; ip address add 10.112.0.1/24 dev cni0`;
     await inside(node, "sh", "-ec", script);
