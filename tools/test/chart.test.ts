@@ -213,6 +213,7 @@ describe("the Helm chart cluster-os", function () {
       "cluster: list slurmclusters default",
       "cluster: watch slurmclusters default",
       "cluster: patch slurmclusters/status default",
+      "cluster: get slurmtokens *",
       "cluster: list slurmtokens *",
       "cluster: watch slurmtokens *",
       "cluster: patch slurmtokens/status *",

@@ -395,7 +395,7 @@ rules:
     verbs: [patch]
   - apiGroups: [cluster-os.dev]
     resources: [slurmtokens]
-    verbs: [list, watch]
+    verbs: [get, list, watch]
   - apiGroups: [cluster-os.dev]
     resources: [slurmtokens/status]
     verbs: [patch]
