@@ -105,10 +105,10 @@ describe("imported images with a real containerd", function () {
     const image = { name, digest: `sha256:${"0".repeat(64)}`, sizeBytes };
     listed.splice(-1, 1, { ...image, variants: [{ architecture: "arm64", digest, sizeBytes }] });
     const [later, staged] = [Date.now() + 86_400_000, () => readdir(join(directory, "staging"))];
-    await blobs.sweep(later, await blobs.retain(listed, "amd64", signal));
+    await blobs.sweep(later, (await blobs.retain(listed, "amd64", signal)).files);
     expect(await staged()).to.have.length(3);
     expect((await blobsOf("arm", blobs).gather({ digest, sizeBytes }, signal)).files).to.have.length(3);
-    await blobs.sweep(later, await blobs.retain([], "amd64", signal));
+    await blobs.sweep(later, (await blobs.retain([], "amd64", signal)).files);
     expect(await staged()).to.deep.equal([]);
   });
 

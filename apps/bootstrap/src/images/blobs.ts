@@ -11,6 +11,7 @@ import {
   type Architecture,
   type ImportedImage,
 } from "@cluster-os/api";
+import { describeError } from "@cluster-os/std";
 import { z } from "zod";
 import { fetchFile, type Holder } from "../files/fetching.ts";
 import { hashOfFile, readChunk, sizeOf } from "../files/chunks.ts";
@@ -89,16 +90,28 @@ export class Blobs {
     for (const file of files) if (file.startsWith(this.#staging)) await rm(file, { force: true });
   }
 
-  /** Fetches the variants that this node cannot run, and returns their files. They stay staged, for later nodes and backups. */
+  /**
+   * Fetches the variants that this node cannot run, and returns their files. They stay staged, for later nodes and backups. A variant
+   * that fails does not hold up the others, and retains the blobs that it has: they may be the only copies.
+   */
   async retain(
     images: readonly ImportedImage[],
     own: Architecture,
     signal: AbortSignal,
-  ): Promise<readonly string[]> {
+  ): Promise<{ readonly files: readonly string[]; readonly problems: readonly string[] }> {
     const files: string[] = [];
-    for (const { architecture, digest } of images.flatMap(variantsOf))
-      if (architecture !== own) files.push(...(await this.gather({ digest, sizeBytes: 0 }, signal)).files);
-    return files;
+    const problems: string[] = [];
+    for (const { architecture, digest } of images.flatMap(variantsOf)) {
+      if (architecture === own) continue;
+      try {
+        files.push(...(await this.gather({ digest, sizeBytes: 0 }, signal)).files);
+      } catch (error) {
+        signal.throwIfAborted();
+        problems.push(`${digest}: ${describeError(error)}`);
+        files.push(...(await this.#presentFiles(digest)));
+      }
+    }
+    return { files, problems };
   }
 
   /** Deletes what interrupted uploads and removed images left. Call it only while no import is pending. */
@@ -110,6 +123,15 @@ export class Blobs {
       const file = await stat(path).catch(() => undefined);
       if (file && wallTime - file.mtimeMs > ABANDONED_MS) await rm(path, { recursive: true, force: true });
     }
+  }
+
+  /** Returns the files that this node has of an image that may be incomplete. */
+  async #presentFiles(image: string): Promise<readonly string[]> {
+    const path = this.#find(image);
+    if (path === undefined) return [];
+    const manifest = await readManifest(path).catch(() => undefined);
+    const blobs = manifest ? [manifest.config, ...manifest.layers] : [];
+    return [path, ...blobs.flatMap(({ digest }) => this.#find(digest) ?? [])];
   }
 
   #find(digest: string): string | undefined {

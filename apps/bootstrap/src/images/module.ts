@@ -147,15 +147,17 @@ export class ImagesModule implements Module {
   async #tidy(images: readonly ImportedImage[], signal: AbortSignal): Promise<void> {
     const { view, self, clock } = this.#context;
     try {
-      const retained = await this.#blobs.retain(
+      const { files, problems } = await this.#blobs.retain(
         view.isServer(self) ? images : [],
         hostArchitecture(),
         signal,
       );
-      await this.#blobs.sweep(clock.wallTime(), retained);
+      for (const error of problems)
+        this.#logger.warn("cannot store an image of another architecture", { error });
+      await this.#blobs.sweep(clock.wallTime(), files);
     } catch (error) {
       signal.throwIfAborted();
-      this.#logger.warn("cannot store the images of other architectures", { error: describeError(error) });
+      this.#logger.warn("cannot delete unused staged blobs", { error: describeError(error) });
     }
   }
 
