@@ -16,6 +16,9 @@ for node in x1:x86_64 x2:x86_64,red x3:x86_64,blue a1:aarch64,red,partition_arm 
 done
 all_idle() { [ "$(inside sinfo --noheader --partition=all --states=idle --format=%D)" = 5 ]; }
 slowly all_idle
+# They start in over a year, so that they do not block jobs without a time limit.
+inside scontrol create reservation ReservationName=arm Nodes=a1,a2 Users=ada StartTime=now+800days Duration=60 >/dev/null
+inside scontrol create reservation ReservationName=mixed Nodes=x1,a1 Users=ada StartTime=now+801days Duration=60 >/dev/null
 
 cat >"$root/tmp/functions" <<'END'
 # Prints the constraint of a held batch job, or of each of its components.

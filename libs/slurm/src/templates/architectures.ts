@@ -26,16 +26,29 @@ local function named_in(expression)
   return names
 end
 
--- The nodes that lack the feature, among the listed ones or among all. SLURM itself reports an invalid list.
+-- The nodes that lack the feature, among the listed ones or among all, and whether any has it. SLURM itself reports an invalid list.
 local function nodes_without(feature, list)
-  local names = {}
+  local names, is_present = {}, false
   if not list:find("^[%w%[%],._-]*$") then return names end
   local selection = list == "" and "" or " '" .. list .. "'"
   local text = output_of("/usr/bin/scontrol --all --oneliner show node" .. selection)
   for name, features in text:gmatch("NodeName=(%S+)[^\n]- AvailableFeatures=(%S+)") do
-    if not ("," .. features .. ","):find("," .. feature .. ",", 1, true) then table.insert(names, name) end
+    if ("," .. features .. ","):find("," .. feature .. ",", 1, true) then is_present = true else table.insert(names, name) end
   end
-  return names
+  return names, is_present
+end
+
+-- Whether the reservations have nodes, and none of this architecture. A reservation of licenses has Nodes=(null).
+local function reserves_only_others(architecture, reservations)
+  local lists = {}
+  local text = output_of("/usr/bin/scontrol --oneliner show reservation")
+  for name, nodes in text:gmatch("ReservationName=([^\n]-) StartTime=[^\n]- Nodes=(%S*)") do
+    local is_named = ("," .. reservations .. ","):find("," .. name .. ",", 1, true)
+    if is_named and nodes ~= "(null)" then lists[#lists + 1] = given(nodes) end
+  end
+  if #lists == 0 then return false end
+  local others, is_present = nodes_without(architecture, table.concat(lists, ","))
+  return #others > 0 and not is_present
 end
 
 -- A list of nodes can also be the path of a file.
@@ -83,6 +96,7 @@ local function place(options)
   if not named[1] then
     local nodes, partitions = requested_nodes(options), given(options.partition)
     if nodes and #nodes_without(architecture, nodes) > 0 then return nil end
+    if given(options.reservation) and reserves_only_others(architecture, options.reservation) then return nil end
     local other = alternative_to(architecture, partitions or DEFAULT_PARTITION)
     if other and (partitions or #named_in(options.prefer) > 0) then return nil end
     if other then
