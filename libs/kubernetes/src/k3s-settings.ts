@@ -24,9 +24,9 @@ export const K3S = {
   /** The archives that the package installs. */
   packagedImages: ["/usr/lib/cluster-os/images", "/usr/lib/cluster-os/pod-images"],
   config: "/etc/rancher/k3s/config.yaml",
-  configFolder: "/etc/rancher/k3s",
+  configDirectory: "/etc/rancher/k3s",
   /** Holds the node password, by which servers recognize a returning node. */
-  nodeFolder: "/etc/rancher/node",
+  nodeDirectory: "/etc/rancher/node",
   /** The administrator's kubeconfig as k3s writes it. It points at the local API server. */
   kubeconfig: "/etc/rancher/k3s/k3s.yaml",
   kubeletDropIn: `${DATA}/agent/etc/kubelet.conf.d/10-cluster-os.conf`,

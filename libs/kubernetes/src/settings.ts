@@ -35,7 +35,7 @@ export const PATHS = {
   jobReservation: "/var/lib/cluster-os/kubelet.conf.d/50-slurm-jobs.conf",
   logs: "/var/log/cluster-os",
   hosts: "/etc/hosts",
-  cniFolder: "/etc/cni/net.d",
+  cniDirectory: "/etc/cni/net.d",
   cniConfig: "/etc/cni/net.d/10-cluster-os.conflist",
   kubernetes: "/etc/kubernetes",
   /** The packaged binary, which contains all Kubernetes components, and its version. */
@@ -51,8 +51,8 @@ export const PATHS = {
   /** In kubeadm's PKI directory, because every API server mounts it and a demotion wipes it. */
   secretsEncryption: "/etc/kubernetes/pki/secrets-encryption.yaml",
   etcdPki: "/etc/kubernetes/pki/etcd",
-  etcdFolder: "/var/lib/etcd",
-  kubeletFolder: "/var/lib/kubelet",
+  etcdDirectory: "/var/lib/etcd",
+  kubeletDirectory: "/var/lib/kubelet",
   /** The kubelet's drop-in directory. It holds the resources that are reserved for SLURM jobs and withheld from pods. */
   kubeletAdditions: "/var/lib/cluster-os/kubelet.conf.d",
 } as const;

@@ -169,7 +169,7 @@ describe("the steps of the kubeadm driver", () => {
     const { host, on } = setUp([1]);
     host(1).files.set("/etc/cni/net.d/87-podman.conflist", "{}");
     await on(1).initServer(placement(1), signal);
-    expect(await host(1).list(PATHS.cniFolder)).to.deep.equal(["10-cluster-os.conflist"]);
+    expect(await host(1).list(PATHS.cniDirectory)).to.deep.equal(["10-cluster-os.conflist"]);
   });
 });
 
@@ -490,7 +490,7 @@ async function failureOf(work: Promise<unknown>): Promise<Error> {
 }
 
 describe("a kubelet's certificate with the kubeadm driver", () => {
-  const CERTIFICATE = `${PATHS.kubeletFolder}/pki/kubelet-client-current.pem`;
+  const CERTIFICATE = `${PATHS.kubeletDirectory}/pki/kubelet-client-current.pem`;
   const BOOTSTRAP = "/etc/kubernetes/bootstrap-kubelet.conf";
   const EXPIRED = certificateExpiring("2026-11-20");
 

@@ -116,7 +116,7 @@ export class LoopbackHost implements Host {
   async settle(): Promise<void> {
     const isWanted = existsSync(this.at(`${PATHS.manifests}/etcd.yaml`));
     if (isWanted && !this.#etcd) {
-      this.#etcd = startEtcd(this.#hyperkube, this.at(PATHS.etcdFolder), this.#member, [this.#member]);
+      this.#etcd = startEtcd(this.#hyperkube, this.at(PATHS.etcdDirectory), this.#member, [this.#member]);
     } else if (!isWanted && this.#etcd) {
       this.#etcd.kill("SIGTERM");
       await this.#etcd;

@@ -91,14 +91,14 @@ for (const { open, units } of DISTRIBUTIONS) {
       const { node, repair } = await setUp(open);
       const cni = node.files.get(PATHS.cniConfig);
       node.files.delete(PATHS.cniConfig);
-      node.files.set(`${PATHS.cniFolder}/00-other.conflist`, "first");
-      node.files.set(`${PATHS.cniFolder}/87-podman.conflist`, "later");
+      node.files.set(`${PATHS.cniDirectory}/00-other.conflist`, "first");
+      node.files.set(`${PATHS.cniDirectory}/87-podman.conflist`, "later");
       node.files.set(FORWARDING, "0\n");
       node.files.set("/sys/class/net/cni0/flags", "0x1003\n");
       node.active.clear();
       await repair();
       expect(node.files.get(PATHS.cniConfig)).to.equal(cni).and.include("cni0");
-      expect(await node.list(PATHS.cniFolder)).to.deep.equal([
+      expect(await node.list(PATHS.cniDirectory)).to.deep.equal([
         "00-other.conflist.disabled",
         "10-cluster-os.conflist",
         "87-podman.conflist",

@@ -79,7 +79,7 @@ describe("restoring a real etcd that lost its quorum", function () {
       [PATHS.placement]: JSON.stringify({ ...placement(1), meshAddress: "127.0.0.1" }),
     });
     host = new LoopbackHost(root, found.path, own);
-    host.adopt(startEtcd(found.path, host.at(PATHS.etcdFolder), own, members));
+    host.adopt(startEtcd(found.path, host.at(PATHS.etcdDirectory), own, members));
     for (const member of rest) others.push(startEtcd(found.path, join(root, member.name), member, members));
     distribution = kubeadmDistribution({
       host,
@@ -165,7 +165,7 @@ describe("restoring a real etcd that lost its quorum", function () {
     // Stop etcd first, or it would repair the file from memory.
     await host.stop();
     // Zero both of the database's meta pages.
-    await host.patchFile(`${PATHS.etcdFolder}/member/snap/db`, () => ({
+    await host.patchFile(`${PATHS.etcdDirectory}/member/snap/db`, () => ({
       offset: 0,
       bytes: new Uint8Array(8192),
     }));

@@ -84,7 +84,7 @@ class CrashingHost extends FakeHost {
       const [{ file, args: words }] = args;
       if (file === "cp") this.files.set(words.at(-1) ?? "", `copy of ${this.files.get(words.at(-2) ?? "")}`);
       if (file === "etcdutl" && words.includes("restore"))
-        this.files.set(`${PATHS.etcdFolder}/member/snap/db`, `made of ${this.files.get(words[2] ?? "")}`);
+        this.files.set(`${PATHS.etcdDirectory}/member/snap/db`, `made of ${this.files.get(words[2] ?? "")}`);
       if (file === "etcdutl") {
         this.commands.push(args[0]);
         const isReadable = this.files.get(words[2] ?? "") !== this.unreadable;
@@ -108,7 +108,7 @@ class CrashingHost extends FakeHost {
 }
 
 describe("a restore with the kubeadm driver", () => {
-  const DATA = `${PATHS.etcdFolder}/member/snap/db`;
+  const DATA = `${PATHS.etcdDirectory}/member/snap/db`;
 
   async function server() {
     const host = new CrashingHost(new FakeCluster(), nodeName(1), "10.86.0.1");

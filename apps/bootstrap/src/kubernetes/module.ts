@@ -180,7 +180,7 @@ export class KubernetesModule implements Module {
       liveServers(view, self),
     ];
     const units = [UNITS.containerd, UNITS.balancer, UNITS.kubelet, ...Object.values(K3S_UNITS), AGENT_UNIT];
-    const hostChanged = anyOf(systemUnits.changed(...units), directoryChanged(PATHS.cniFolder));
+    const hostChanged = anyOf(systemUnits.changed(...units), directoryChanged(PATHS.cniDirectory));
     const rulesDeleted = this.#context.firewall.events?.podRulesDamaged;
     return [
       distinct(viewChanged, membership),

@@ -97,7 +97,7 @@ export function etcdArguments(
   const peer = peerUrl(placement.meshAddress);
   const options = {
     name: placement.nodeName,
-    "data-dir": PATHS.etcdFolder,
+    "data-dir": PATHS.etcdDirectory,
     "initial-cluster": cluster,
     "initial-cluster-state": "existing",
     "initial-advertise-peer-urls": peer,

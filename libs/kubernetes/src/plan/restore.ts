@@ -56,14 +56,14 @@ export function restoreArguments(options: {
   readonly hasHash: boolean;
   readonly nodeName: string;
   readonly peerUrl: string;
-  readonly folder: string;
+  readonly dataDirectory: string;
 }): readonly string[] {
-  const { file, hasHash, nodeName, peerUrl, folder } = options;
+  const { file, hasHash, nodeName, peerUrl, dataDirectory } = options;
   return [
     "snapshot",
     "restore",
     file,
-    `--data-dir=${folder}`,
+    `--data-dir=${dataDirectory}`,
     `--name=${nodeName}`,
     `--initial-cluster=${nodeName}=${peerUrl}`,
     `--initial-advertise-peer-urls=${peerUrl}`,

@@ -228,7 +228,7 @@ function clusterConfiguration(
     scheduler: { extraArgs: args(leaderElectionArgs(timeouts)) },
     etcd: {
       local: {
-        dataDir: PATHS.etcdFolder,
+        dataDir: PATHS.etcdDirectory,
         extraArgs: args({ ...etcdOptions(timeouts), ...watchProgressArgs(timeouts), ...etcdArgs }),
       },
     },

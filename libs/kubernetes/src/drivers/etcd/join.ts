@@ -150,7 +150,7 @@ async function catchUp(
 ): Promise<void> {
   const { host } = context;
   const logPath = `${PATHS.logs}/etcd-join.log`;
-  await host.makeFolder(PATHS.etcdFolder, 0o700);
+  await host.makeFolder(PATHS.etcdDirectory, 0o700);
   const args = etcdArguments(request, cluster, timeoutsOf(context.host));
   // The second message appears if the log is short enough to be replicated without a snapshot.
   const donePattern = /"msg":"(applied snapshot|ready to serve client requests)"/;

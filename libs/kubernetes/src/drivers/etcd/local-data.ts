@@ -21,7 +21,7 @@ export async function recoverLocalData(
   const { host } = context;
   await host.remove(directory);
   await host.makeFolder(directory, 0o700);
-  const copy = ["--recursive", "--", `${PATHS.etcdFolder}/member`, `${directory}/member`];
+  const copy = ["--recursive", "--", `${PATHS.etcdDirectory}/member`, `${directory}/member`];
   await execute(context, "cp", copy, signal, COPY_TIMEOUT_MS);
   const files = (await host.list(`${directory}/member/wal`)).filter((name) => name.endsWith(".wal")).sort();
   const newest = files.at(-1) ?? "";

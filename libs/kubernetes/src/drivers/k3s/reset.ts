@@ -35,8 +35,8 @@ export async function reset(context: Context, signal: AbortSignal): Promise<void
     if (`${K3S.agent}/${name}` !== K3S.images) await host.remove(`${K3S.agent}/${name}`);
   for (const directory of [
     K3S.server,
-    K3S.configFolder,
-    K3S.nodeFolder,
+    K3S.configDirectory,
+    K3S.nodeDirectory,
     K3S.tokens,
     K3S.run,
     ...STATE_DIRECTORIES,

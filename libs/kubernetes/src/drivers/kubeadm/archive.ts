@@ -20,7 +20,7 @@ export async function archiveControlPlane(context: Context, signal: AbortSignal)
   const keys = (await host.list(`${PATHS.kubernetes}/pki`))
     .map((name) => `${PATHS.kubernetes}/pki/${name}`)
     .filter((path) => path !== PATHS.caCertificate);
-  const data = (await host.list(PATHS.etcdFolder)).map((name) => `${PATHS.etcdFolder}/${name}`);
+  const data = (await host.list(PATHS.etcdDirectory)).map((name) => `${PATHS.etcdDirectory}/${name}`);
   // Move the keys last. They show that the operation was interrupted, so the next call moves the rest.
   await moveToArchive(context, {
     etcd: data,

@@ -68,8 +68,9 @@ export async function configureHost(
   await host.writeFile(PATHS.placement, `${stored}\n`, 0o644);
   await host.writeFile(PATHS.hosts, withApiName((await host.readFile(PATHS.hosts)) ?? ""), 0o644);
   // Do this before the kubelet starts: it uses any CNI configuration it finds, and a late one delays every pod by a back-off.
-  for (const name of await host.list(PATHS.cniFolder)) {
-    if (`${PATHS.cniFolder}/${name}` !== PATHS.cniConfig) await host.remove(`${PATHS.cniFolder}/${name}`);
+  for (const name of await host.list(PATHS.cniDirectory)) {
+    if (`${PATHS.cniDirectory}/${name}` !== PATHS.cniConfig)
+      await host.remove(`${PATHS.cniDirectory}/${name}`);
   }
   await host.writeFile(PATHS.cniConfig, renderCniConfig(placement), 0o644);
   await openForwarding(context, placement, signal);

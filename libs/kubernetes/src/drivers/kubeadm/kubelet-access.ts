@@ -9,7 +9,7 @@ import { systemctl } from "../host/programs.ts";
 import { BOOTSTRAP_GROUP, issueKubeconfig } from "./credentials.ts";
 
 /** The kubelet's client certificate. The kubelet can renew it only while it is valid. */
-const CERTIFICATE = `${PATHS.kubeletFolder}/pki/kubelet-client-current.pem`;
+const CERTIFICATE = `${PATHS.kubeletDirectory}/pki/kubelet-client-current.pem`;
 /** The kubeconfig with which a kubelet requests a new certificate after the old one expired (--bootstrap-kubeconfig). */
 const BOOTSTRAP = `${PATHS.kubernetes}/bootstrap-kubelet.conf`;
 /** The bootstrap certificate that a server issues to its own kubelet must stay valid until the API is back. */

@@ -111,5 +111,5 @@ async function wipeServerFiles({ host }: Context): Promise<void> {
   const pki = `${PATHS.kubernetes}/pki`;
   for (const name of await host.list(pki))
     if (`${pki}/${name}` !== PATHS.caCertificate) await host.remove(`${pki}/${name}`);
-  await host.empty(PATHS.etcdFolder);
+  await host.empty(PATHS.etcdDirectory);
 }

@@ -12,11 +12,11 @@ import { closeForwarding, readPlacement } from "./host-setup.ts";
 
 /** The directories that hold Kubernetes state. A reset empties them but does not remove them, because some are mount points. */
 export const STATE_DIRECTORIES = [
-  PATHS.kubeletFolder,
+  PATHS.kubeletDirectory,
   PATHS.kubeletAdditions,
   PATHS.kubernetes,
-  PATHS.etcdFolder,
-  PATHS.cniFolder,
+  PATHS.etcdDirectory,
+  PATHS.cniDirectory,
   "/var/lib/cni",
   "/run/cni-ipam",
   // The kubelet derives restart counts from the log files.
@@ -42,7 +42,7 @@ export async function withdraw(
 export async function reset(context: Context, signal: AbortSignal): Promise<void> {
   await systemctl(context, "stop", UNITS.kubelet, signal, 40_000);
   await stopPods(context, signal);
-  await unmountBelow(context, PATHS.kubeletFolder, signal);
+  await unmountBelow(context, PATHS.kubeletDirectory, signal);
   for (const directory of STATE_DIRECTORIES) await context.host.empty(directory);
   await context.host.remove(RUN_DIRECTORY);
   // The next cluster may run another version, so its kubelet must come from the package that is installed then.

@@ -90,7 +90,7 @@ async function observe({ host }: Context): Promise<RestoreObserved> {
     manifests: await podsIn(PATHS.manifests),
     savedManifests: await podsIn(SAVED_MANIFESTS),
     hasSource: (await host.list(WORK)).includes("source.db"),
-    hasData: (await host.list(PATHS.etcdFolder)).length > 0,
+    hasData: (await host.list(PATHS.etcdDirectory)).length > 0,
     isRestored: (await host.list(WORK)).includes("restored"),
   };
 }
@@ -135,13 +135,13 @@ async function localData(context: Context, signal: AbortSignal): Promise<string>
     context.logger.warn("cannot read etcd's log; the most recent writes may be lost", {
       reason: describeError(error),
     });
-    return `${PATHS.etcdFolder}/member/snap/db`;
+    return `${PATHS.etcdDirectory}/member/snap/db`;
   }
 }
 
 async function archiveData(context: Context): Promise<void> {
-  const names = await context.host.list(PATHS.etcdFolder);
-  await moveToArchive(context, { etcd: names.map((name) => `${PATHS.etcdFolder}/${name}`) });
+  const names = await context.host.list(PATHS.etcdDirectory);
+  await moveToArchive(context, { etcd: names.map((name) => `${PATHS.etcdDirectory}/${name}`) });
 }
 
 async function restoreData(
@@ -155,7 +155,7 @@ async function restoreData(
     hasHash: source.kind === "snapshot",
     nodeName,
     peerUrl: peerUrl(meshAddress),
-    folder: PATHS.etcdFolder,
+    dataDirectory: PATHS.etcdDirectory,
   });
   await execute(context, "etcdutl", args, signal, COPY_TIMEOUT_MS);
   await context.host.writeFile(RESTORED, "yes\n", 0o600);

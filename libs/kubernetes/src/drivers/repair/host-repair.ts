@@ -122,8 +122,8 @@ export class HostRepair {
       if (await host.writeFile(path, content, 0o644)) logger.info("rewrote a file that differed", { path });
     }
     // containerd uses the first network configuration in alphabetical order.
-    for (const name of await host.list(PATHS.cniFolder)) {
-      const path = `${PATHS.cniFolder}/${name}`;
+    for (const name of await host.list(PATHS.cniDirectory)) {
+      const path = `${PATHS.cniDirectory}/${name}`;
       if (path >= PATHS.cniConfig || !/\.(conf|conflist|json)$/.test(name)) continue;
       await host.move(path, `${path}.disabled`);
       logger.warn("disabled a CNI configuration that would replace the pod network", { path });
