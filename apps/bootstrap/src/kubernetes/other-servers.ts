@@ -61,7 +61,7 @@ export class OtherServers {
       from,
       address,
       rolesEpoch: view.rolesEpoch,
-      wish: mode,
+      mode,
       signal,
     });
     if (response) onSlot();

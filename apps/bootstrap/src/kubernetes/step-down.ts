@@ -45,14 +45,14 @@ export function stepDownHandler(options: StepDownOptions): PeerHandler {
       name,
       members: await options.members(signal),
       servers: options.servers().map(nodeName),
-      wish: request.wish,
+      mode: request.wish,
     });
     if (decision.kind === "wait") throw new PeerApiError(503, decision.reason);
     // A node that is not an etcd member does not change the membership, so it needs no lock.
     if (decision.kind !== "forgotten" && !(await slot.tryTake(from)))
       throw new PeerApiError(503, "another node is changing its etcd membership");
-    const { rolesEpoch: epoch, wish } = request;
-    await options.record({ kind: "step-down", nodeId: from, epoch, wish }, from);
+    const { rolesEpoch: epoch, wish: mode } = request;
+    await options.record({ kind: "step-down", nodeId: from, epoch, wish: mode }, from);
     if (decision.kind === "remove") await options.distribution.removeVoter(name, signal);
     return encodeCbor({ isMember: decision.kind === "hand-over" } satisfies StepDownResponse);
   };
@@ -73,9 +73,9 @@ export function evaluateStepDown(input: {
   readonly members: readonly EtcdMemberStatus[];
   /** The names of the elected servers. */
   readonly servers: readonly string[];
-  readonly wish: StepDownRequest["wish"];
+  readonly mode: StepDownRequest["wish"];
 }): StepDownDecision {
-  const { name, members, servers, wish } = input;
+  const { name, members, servers, mode } = input;
   if (members.length === 0) return { kind: "wait", reason: "etcd is not responding" };
   const own = members.find((member) => member.name === name);
   if (!own) return { kind: "forgotten" };
@@ -91,7 +91,7 @@ export function evaluateStepDown(input: {
     (server) => server !== name && !others.some((member) => member.name === server),
   );
   if (missing !== undefined) return { kind: "wait", reason: `${missing} has to become a server first` };
-  return { kind: wish === "demote" ? "hand-over" : "remove" };
+  return { kind: mode === "demote" ? "hand-over" : "remove" };
 }
 
 export interface StepDownCall {
@@ -99,14 +99,14 @@ export interface StepDownCall {
   readonly from: NodeId;
   readonly address: string;
   readonly rolesEpoch: number;
-  readonly wish: StepDownRequest["wish"];
+  readonly mode: StepDownRequest["wish"];
   readonly signal: AbortSignal;
 }
 
 /** Requests step-down instructions from a ready server. Returns undefined if the request should be retried in the next pass. */
 export async function requestStepDown(options: StepDownCall): Promise<StepDownResponse | undefined> {
-  const { rolesEpoch, wish } = options;
-  const body = encodeCbor({ rolesEpoch, wish } satisfies StepDownRequest);
+  const { rolesEpoch, mode } = options;
+  const body = encodeCbor({ rolesEpoch, wish: mode } satisfies StepDownRequest);
   try {
     const call = {
       to: options.from,

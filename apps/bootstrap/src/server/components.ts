@@ -28,7 +28,7 @@ export interface Components {
   readonly configuration: ConfigurationObject;
   readonly userSeeder: UserSeeder;
   readonly roles: RolesObject;
-  readonly merger: MergeController;
+  readonly mergeController: MergeController;
 }
 
 export function createComponents(
@@ -89,7 +89,7 @@ export function createComponents(
     rng,
     logger,
   });
-  const merger = createMergeController({
+  const mergeController = createMergeController({
     ...options,
     kube,
     events,
@@ -119,6 +119,6 @@ export function createComponents(
     configuration,
     userSeeder,
     roles,
-    merger,
+    mergeController,
   };
 }

@@ -51,7 +51,7 @@ export class LeaderTasks {
     this.#components()?.objects.restart();
     this.#components()?.restoration.restart();
     this.#components()?.admission.restart();
-    this.#components()?.merger.restart();
+    this.#components()?.mergeController.restart();
     for (const task of Object.values(this.#tasks)) task.reset();
   }
 
@@ -65,11 +65,11 @@ export class LeaderTasks {
         logger.warn("cannot install the cluster's objects; trying again", { error: describeError(error) });
       });
     await this.#reconcileNodes(signal);
-    await this.#components()?.merger.round();
+    await this.#components()?.mergeController.round();
     await this.#components()?.configuration.reconcile(
       this.#autopilot.view,
       clock.wallTime(),
-      this.#components()?.merger.status,
+      this.#components()?.mergeController.status,
     );
     await this.#components()?.userSeeder.round();
     return true;

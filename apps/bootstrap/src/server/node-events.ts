@@ -21,7 +21,7 @@ export type NodeEvent =
   /** The node's spec requests a revocation, which was rejected. */
   | { readonly kind: "not-revoked"; readonly reason: string }
   /** The merge status with other clusters, recorded on the leader's node. */
-  | { readonly kind: "merger"; readonly words: MergeDescription }
+  | { readonly kind: "merge"; readonly words: MergeDescription }
   /** Autopilot changed the node's control-plane role. */
   | {
       readonly kind: "role";
@@ -78,7 +78,7 @@ export function describeNodeEvent(name: string, event: NodeEvent) {
         action: "Revoke",
         note: `${name} was not revoked: ${event.reason}`,
       } as const;
-    case "merger":
+    case "merge":
       return {
         type: event.words.isWarning === true ? "Warning" : "Normal",
         reason: event.words.reason,

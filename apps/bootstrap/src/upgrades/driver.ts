@@ -1,4 +1,4 @@
-/** The leader's loop for every kind of upgrade. A strategy decides on each step, and the driver carries it out. */
+/** The leader's loop for every kind of upgrade. A strategy decides on each step, and the driver executes it. */
 import type { NodeId } from "@cluster-os/identity";
 import { describeError, type Clock, type Instant, type Logger, type Timeouts } from "@cluster-os/std";
 import { PeerApiError } from "../peer-api/protocol.ts";
@@ -11,7 +11,7 @@ export type RolloutCluster = Pick<UpgradeCluster, Reads | "setCordon" | "evict" 
 
 interface Rollout {
   readonly what?: string | undefined;
-  /** The node that may be out of service. The driver gives it back before it stores a state without it. */
+  /** The rollout slot: the one node that may be out of service. The driver restores it before it stores a state without it. */
   readonly turn?: { readonly node: string; readonly needsReboot: boolean } | undefined;
 }
 
@@ -23,22 +23,22 @@ export interface Pass<State, Node, Progress> {
   readonly cluster: Pick<RolloutCluster, Reads>;
   readonly timeouts: Timeouts;
   readonly signal: AbortSignal | undefined;
-  /** A node's latest answer, if it responded. Answers are not stored, because nodes repeat them on request. */
-  readonly answerOf: (node: string, part: string) => Progress | undefined;
-  /** Whether every pass of the last `ms` has asked about this condition. */
+  /** A node's latest response, if any. Responses are not stored, because nodes repeat them on request. */
+  readonly responseOf: (node: string, part: string) => Progress | undefined;
+  /** Whether every pass of the last `ms` has checked this condition. */
   readonly hasLasted: (condition: string, ms: number) => boolean;
 }
 
 /** The driver acts on the fields in this order. */
 export interface Step<State, Order> {
-  /** Takes the turn's node out of service. While that is not possible, the reason is stored instead of the rest. */
+  /** Takes the slot's node out of service. While that is not possible, the reason is stored instead of the rest. */
   readonly clear?: Clearing;
   /** Stored before any order, so that another leader continues with the same node. */
   readonly change?: Partial<State>;
   /** The server whose lock on the control plane is renewed. */
   readonly lock?: RolloutNode | undefined;
-  readonly ask?: Asking<Order>;
-  /** What follows from the answers. */
+  readonly send?: Dispatch<Order>;
+  /** What follows from the responses. */
   readonly next?: () => Step<State, Order> | Promise<Step<State, Order>>;
 }
 
@@ -49,16 +49,16 @@ interface Clearing {
 }
 
 /** The nodes get the order one after the other, until a few are busy or one fails. */
-interface Asking<Order> {
+interface Dispatch<Order> {
   readonly nodes: readonly RolloutNode[];
-  /** The name under which `answerOf` finds the answers. */
+  /** The name under which `responseOf` finds the responses. */
   readonly part: string;
   readonly order: Order;
   readonly skipsFailures?: boolean;
 }
 
 export interface Strategy<State, Node, Order, Progress> {
-  /** Answers are forgotten when `id` changes. The rest is for the log. */
+  /** Responses are forgotten when `id` changes. The rest is for the log. */
   identify(rollout: State): { readonly id: string; readonly title: string; readonly version?: string };
   plan(pass: Pass<State, Node, Progress>): Step<State, Order> | Promise<Step<State, Order>>;
 }
@@ -84,7 +84,7 @@ export class RolloutDriver<
   readonly #strategy: Strategy<State, Node, Order, Progress>;
   readonly #options: DriverOptions<Node, Order, Progress>;
   #id = "";
-  readonly #answers = new Map<string, Progress | undefined>();
+  readonly #responses = new Map<string, Progress | undefined>();
   /** Since when each condition of the last pass has held. */
   #since = new Map<string, Instant>();
 
@@ -105,7 +105,7 @@ export class RolloutDriver<
     const stored = await store.read();
     if (!stored) return undefined;
     const { id, title, ...fields } = this.#strategy.identify(stored);
-    if (id !== this.#id) this.#answers.clear();
+    if (id !== this.#id) this.#responses.clear();
     this.#id = id;
     const since = new Map<string, Instant>();
     const hasLasted = (condition: string, ms: number): boolean => {
@@ -117,15 +117,15 @@ export class RolloutDriver<
     let rollout: State = stored;
     let step: Step<State, Order> | undefined = await this.#strategy.plan({ ...seen, rollout, hasLasted });
     while (step) {
-      const { turn, what } = rollout;
-      const obstacle = step.clear && (await this.#clear(step.clear, turn?.needsReboot === true, seen.nodes));
+      const { turn: slot, what } = rollout;
+      const obstacle = step.clear && (await this.#clear(step.clear, slot?.needsReboot === true, seen.nodes));
       rollout = { ...rollout, ...(obstacle ?? step.change) };
-      if (turn && !rollout.turn) await this.#giveBack(turn, seen.nodes);
+      if (slot && !rollout.turn) await this.#returnToService(slot, seen.nodes);
       if (!(await store.update(rollout))) break;
       if (rollout.what !== what) logger.info(`${title} status changed`, { ...fields, state: rollout.what });
       if (obstacle) break;
       if (step.lock) await cluster.lock(step.lock);
-      if (step.ask) await this.#ask(step.ask, signal);
+      if (step.send) await this.#send(step.send, signal);
       step = await step.next?.();
     }
     this.#since = since;
@@ -134,9 +134,9 @@ export class RolloutDriver<
 
   async observe(signal?: AbortSignal): Promise<Omit<Pass<State, Node, Progress>, "rollout" | "hasLasted">> {
     const { self, cluster, timeouts, nodes } = this.#options;
-    const answerOf = (node: string, part: string): Progress | undefined =>
-      this.#answers.get(`${node} ${part}`);
-    return { self, cluster, timeouts, signal, answerOf, nodes: await nodes() };
+    const responseOf = (node: string, part: string): Progress | undefined =>
+      this.#responses.get(`${node} ${part}`);
+    return { self, cluster, timeouts, signal, responseOf, nodes: await nodes() };
   }
 
   /** Undefined if the node does not respond, as when it restarts. */
@@ -149,13 +149,13 @@ export class RolloutDriver<
     });
   }
 
-  async #ask({ nodes, part, order, skipsFailures }: Asking<Order>, signal?: AbortSignal): Promise<void> {
+  async #send({ nodes, part, order, skipsFailures }: Dispatch<Order>, signal?: AbortSignal): Promise<void> {
     let busy = 0;
     for (const node of nodes) {
-      const answer = await this.order(node, order, signal);
-      this.#answers.set(`${node.name} ${part}`, answer);
-      if (!answer || answer.state === "working" || answer.state === "trial") busy += 1;
-      if (busy === MAX_CONCURRENT_FETCHES || (answer?.state === "failed" && !skipsFailures)) return;
+      const response = await this.order(node, order, signal);
+      this.#responses.set(`${node.name} ${part}`, response);
+      if (!response || response.state === "working" || response.state === "trial") busy += 1;
+      if (busy === MAX_CONCURRENT_FETCHES || (response?.state === "failed" && !skipsFailures)) return;
     }
   }
 
@@ -185,9 +185,9 @@ export class RolloutDriver<
     return verdict === "yes" ? undefined : waiting(`${name} cannot reboot yet: ${reason}`);
   }
 
-  async #giveBack(turn: NonNullable<Rollout["turn"]>, nodes: readonly Node[]): Promise<void> {
-    const node = nodes.find(({ name }) => name === turn.node);
-    if (turn.needsReboot) await this.#options.cluster.setCordon(turn.node, false);
+  async #returnToService(slot: NonNullable<Rollout["turn"]>, nodes: readonly Node[]): Promise<void> {
+    const node = nodes.find(({ name }) => name === slot.node);
+    if (slot.needsReboot) await this.#options.cluster.setCordon(slot.node, false);
     if (node?.role === "server") await this.#options.cluster.unlock(node);
   }
 }

@@ -67,7 +67,7 @@ class Fixture {
       from: a,
       address: "10.86.0.1",
       rolesEpoch: this.rolesEpoch,
-      wish: mode,
+      mode,
       signal,
     });
   }

@@ -371,7 +371,7 @@ describe("the decision on a server's request to step down", () => {
     members: readonly EtcdMemberStatus[],
     servers: readonly string[],
     mode: "demote" | "set-aside" = "demote",
-  ) => evaluateStepDown({ name: "c", members, servers, wish: mode }).kind;
+  ) => evaluateStepDown({ name: "c", members, servers, mode }).kind;
 
   it("hands over while all other members are healthy", () => {
     expect(decide([member("a"), member("b"), member("c")], ["a", "b"])).to.equal("hand-over");

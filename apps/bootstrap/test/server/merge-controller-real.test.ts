@@ -147,9 +147,9 @@ describe("a cluster that may be merged into another, on a real API server with t
   });
 
   it("rejects new objects while it yields, except from its own components", async () => {
-    const merger = new MergeStateObject(admin);
-    await merger.read();
-    expect(await merger.decide({ kind: "yields", id: ID, other: OTHER })).to.equal(true);
+    const mergeState = new MergeStateObject(admin);
+    await mergeState.read();
+    expect(await mergeState.decide({ kind: "yields", id: ID, other: OTHER })).to.equal(true);
     const isRejected = async () =>
       (await create(configMap("late"))).stderr.includes("is dissolving into another one");
     const startedAt = performance.now();
@@ -163,8 +163,8 @@ describe("a cluster that may be merged into another, on a real API server with t
     requireKubectlSuccess(await create(configMap("theirs", "kube-system")));
     const controller = { user: "system:kube-controller-manager", groups: ["system:masters"] };
     requireKubectlSuccess(await create(configMap("kube-root-ca"), controller));
-    expect((await merger.read()).decision).to.deep.equal({ kind: "yields", id: ID, other: OTHER });
-    expect(await merger.decide(undefined)).to.equal(true);
+    expect((await mergeState.read()).decision).to.deep.equal({ kind: "yields", id: ID, other: OTHER });
+    expect(await mergeState.decide(undefined)).to.equal(true);
     await waitFor(async () => (await create(configMap("late"))).isDone, {
       what: "the end of the freeze",
       timeoutMs: 30_000,

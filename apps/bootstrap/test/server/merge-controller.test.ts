@@ -29,14 +29,14 @@ class SimulatedCluster implements AsyncDisposable {
   usageChecks = 0;
   /** Runs during each usage check. */
   duringUsageCheck: () => Promise<unknown> = () => Promise.resolve();
-  merger: MergeController;
+  controller: MergeController;
 
   private constructor(id: string, fake: FakeApiServer, clock: Clock) {
     this.id = id.repeat(32);
     this.#fake = fake;
     this.#clock = clock;
     this.kube = new KubeClient(fake.connection, { userAgent: "test" });
-    this.merger = this.lead();
+    this.controller = this.lead();
   }
 
   static async start(id: string, clock: Clock): Promise<SimulatedCluster> {
@@ -45,7 +45,7 @@ class SimulatedCluster implements AsyncDisposable {
 
   /** Simulates a change of leader. */
   lead(): MergeController {
-    this.merger = new MergeController({
+    this.controller = new MergeController({
       clusterId: this.id,
       object: new MergeStateObject(this.kube),
       others: {
@@ -70,7 +70,7 @@ class SimulatedCluster implements AsyncDisposable {
       rng: seededRng(this.results.length + 7),
       logger: silentLogger,
     });
-    return this.merger;
+    return this.controller;
   }
 
   discover({ id, published }: SimulatedCluster): void {
@@ -124,8 +124,8 @@ describe("the leaders of two clusters that discover each other", () => {
     for (let pass = 0; pass < passes && !isDone(); pass += 1) {
       left.discover(right);
       right.discover(left);
-      await left.merger.round();
-      await right.merger.round();
+      await left.controller.round();
+      await right.controller.round();
       now += 2_000;
     }
   }
@@ -133,8 +133,8 @@ describe("the leaders of two clusters that discover each other", () => {
   const hasYielded = (): boolean => right.published?.decision?.kind === "yields";
 
   it("do not check usage while no other cluster is discovered", async () => {
-    await left.merger.round();
-    await left.merger.round();
+    await left.controller.round();
+    await left.controller.round();
     expect(left.usageChecks).to.equal(0);
   });
 
@@ -173,13 +173,13 @@ describe("the leaders of two clusters that discover each other", () => {
         decision: { kind: "stays", id: "9".repeat(16), other: cluster.id, answers: request.id } as const,
       };
       cluster.discovered = [{ clusterId, standing: { clusterId, isInUse: false, nodes: 1, ...response } }];
-      await cluster.merger.round();
+      await cluster.controller.round();
     }
   }
 
   const timings: readonly (readonly [when: string, advance: () => Promise<void>])[] = [
     ["before it yields", () => Promise.resolve()],
-    ["while it yields", () => left.merger.round()],
+    ["while it yields", () => left.controller.round()],
   ];
   for (const [when, advance] of timings)
     it(`keep an abandoned cluster if the merge target becomes unresponsive ${when}`, async () => {
@@ -189,19 +189,19 @@ describe("the leaders of two clusters that discover each other", () => {
       await left.abandon();
       await advance();
       left.discovered = [{ clusterId: right.id }];
-      await left.merger.round();
+      await left.controller.round();
       expect(await left.isAbandoned()).to.equal(false);
       left.discovered = [];
-      await left.merger.round();
+      await left.controller.round();
       await meetAnother(left);
       expect(left.dissolvedInto).to.equal(undefined);
     });
 
   it("discard a request to abandon the cluster that was made while no other cluster was known", async () => {
     left.use = "Deployment default/web";
-    await left.merger.round();
+    await left.controller.round();
     await left.abandon();
-    await left.merger.round();
+    await left.controller.round();
     await meetAnother(left);
     expect([left.dissolvedInto, await left.isAbandoned()]).to.deep.equal([undefined, false]);
   });
@@ -211,7 +211,7 @@ describe("the leaders of two clusters that discover each other", () => {
     right.use = "2 jobs of SLURM";
     await run(4);
     await left.abandon();
-    await left.merger.round();
+    await left.controller.round();
     // The right cluster is unresponsive from here on.
     await meetAnother(left);
     expect(left.dissolvedInto).to.equal(undefined);
@@ -222,8 +222,8 @@ describe("the leaders of two clusters that discover each other", () => {
     left.needsApproval = true;
     await run();
     const host = left.id;
-    expect(left.merger.status).to.deep.equal({ kind: "barred", other: right.id, host });
-    expect(right.merger.status).to.deep.equal({ kind: "barred", other: left.id, host });
+    expect(left.controller.status).to.deep.equal({ kind: "barred", other: right.id, host });
+    expect(right.controller.status).to.deep.equal({ kind: "barred", other: left.id, host });
     expect(await right.isFrozen()).to.equal(false);
     await right.abandon();
     await run();
@@ -240,13 +240,13 @@ describe("the leaders of two clusters that discover each other", () => {
     right.use = undefined;
     await run(20, hasYielded);
     right.discovered = [];
-    await right.merger.round();
+    await right.controller.round();
     expect(await right.isFrozen()).to.equal(false);
   });
 
   it("take no action on a cluster that publishes no state, such as one without quorum", async () => {
     left.discovered = [{ clusterId: right.id }];
-    for (let pass = 0; pass < 10; pass += 1, now += 2_000) await left.merger.round();
+    for (let pass = 0; pass < 10; pass += 1, now += 2_000) await left.controller.round();
     expect(left.results).to.deep.equal(["silent"]);
     expect(await left.isFrozen()).to.equal(false);
   });
@@ -257,7 +257,7 @@ describe("the leaders of two clusters that discover each other", () => {
     right.duringUsageCheck = () => Promise.reject(new Error("metrics.k8s.io/v1beta1 does not respond"));
     await run();
     expect(await right.isFrozen()).to.equal(false);
-    expect(right.merger.status).to.deep.equal({
+    expect(right.controller.status).to.deep.equal({
       kind: "both-in-use",
       other: left.id,
       use: "usage is unknown: metrics.k8s.io/v1beta1 does not respond",
@@ -290,7 +290,7 @@ describe("the leaders of two clusters that discover each other", () => {
     await run(20, hasYielded);
     await run(4);
     // During the old leader's last usage check, a new leader finds the cluster in use and lifts the freeze.
-    const late = right.merger;
+    const late = right.controller;
     right.duringUsageCheck = async () => {
       right.duringUsageCheck = () => Promise.resolve();
       right.use = "Pod default/late";

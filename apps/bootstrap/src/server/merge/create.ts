@@ -39,7 +39,7 @@ export function createMergeController({
     },
     onStatus: async (status) => {
       if (UNREPORTED.includes(status.kind)) return;
-      await events.emit(self, { kind: "merger", words: describeMergeStatus(status) });
+      await events.emit(self, { kind: "merge", words: describeMergeStatus(status) });
     },
   });
 }

@@ -91,8 +91,8 @@ export class KubernetesManager {
     );
     const rejection = await this.#reasonToReject(version, await stored.read());
     if (rejection !== undefined) throw new PeerApiError(409, `cannot upgrade: ${rejection}`);
-    const ask = new Date(clock.wallTime()).toISOString();
-    const desired = { version, sha256: "", from: nodeName(self), ask };
+    const requestId = new Date(clock.wallTime()).toISOString();
+    const desired = { version, sha256: "", from: nodeName(self), ask: requestId };
     if (confirmed !== true) {
       const report = await describeUpgrade(desired, await this.#driver.observe());
       return { ...report, state: report.state === "done" ? "done" : "planned" };

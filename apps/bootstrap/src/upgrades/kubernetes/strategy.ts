@@ -19,7 +19,7 @@ type Seen = Omit<KubernetesPass, "rollout" | "hasLasted">;
 export const KUBERNETES: Strategy<StoredUpgrade, ClusterNode, UpgradeOrder, UpgradeProgress> = {
   identify: ({ sha256, version }) => ({ id: sha256, title: "Kubernetes upgrade", version }),
   async plan(pass) {
-    const { version, sha256, otherPackages, ask, from } = pass.rollout;
+    const { version, sha256, otherPackages, ask: requestId, from } = pass.rollout;
     const { status, work, nodes } = await decide(pass.rollout, pass);
     // In every pass, because an earlier append may have failed and the rollout does not wait for it.
     for (const node of nodes.filter((one) => compareVersions(one.version, version) >= 0))
@@ -28,25 +28,25 @@ export const KUBERNETES: Strategy<StoredUpgrade, ClusterNode, UpgradeOrder, Upgr
     const { part } = work;
     // Upgraded nodes are not queried again, so a later leader infers from their version that they have the package.
     const sources = nodes.filter((one) => one.isAlive && (one.hasPackage || one.version === version));
-    const order = { version, sha256, ask, part, holders: holdersOf(from, sources) };
+    const order = { version, sha256, ask: requestId, part, holders: holdersOf(from, sources) };
     return {
       change: { ...status, ...(part !== "package" && { machine: work.nodes[0]?.name, part }) },
-      ask: { ...work, order: { ...order, ...(otherPackages && { otherPackages }) } },
+      send: { ...work, order: { ...order, ...(otherPackages && { otherPackages }) } },
       next: () => stopOnFailure(pass, work.nodes, part),
     };
   },
 };
 
 function stopOnFailure(
-  { rollout, answerOf, hasLasted, timeouts }: KubernetesPass,
-  asked: readonly ClusterNode[],
+  { rollout, responseOf, hasLasted, timeouts }: KubernetesPass,
+  recipients: readonly ClusterNode[],
   part: UpgradeOrder["part"],
 ): Step<StoredUpgrade, UpgradeOrder> {
-  for (const { name } of asked) {
-    const answer = answerOf(name, part);
-    if (answer?.state === "failed") return { change: { problem: `${name}: ${answer.what}` } };
+  for (const { name } of recipients) {
+    const response = responseOf(name, part);
+    if (response?.state === "failed") return { change: { problem: `${name}: ${response.what}` } };
     // A started kubelet is not necessarily running. Once it reports its version to Kubernetes, the node gets no further orders.
-    const isStarted = part === "kubelet" && answer?.state === "done";
+    const isStarted = part === "kubelet" && response?.state === "done";
     if (isStarted && hasLasted(`${rollout.ask} ${name}`, timeouts.ms(KUBELET_MS)))
       return { change: { problem: `${name}: ${SILENT_KUBELET}` } };
   }
@@ -55,19 +55,19 @@ function stopOnFailure(
 
 async function decide(
   desired: StoredUpgrade | undefined,
-  { self, cluster, answerOf, signal, ...seen }: Seen,
+  { self, cluster, responseOf, signal, ...seen }: Seen,
 ) {
   const nodes = seen.nodes.map((node) => ({
     ...node,
-    hasPackage: answerOf(node.name, "package")?.state === "done",
-    hasControlPlane: node.role === "worker" || answerOf(node.name, "control-plane")?.state === "done",
+    hasPackage: responseOf(node.name, "package")?.state === "done",
+    hasControlPlane: node.role === "worker" || responseOf(node.name, "control-plane")?.state === "done",
   }));
   const healthProblem = await cluster.controlPlaneProblem(signal);
   const { work, ...status } = planUpgrade({ desired, nodes, self, healthProblem, pause: cluster.pause() });
   return { nodes, work, status };
 }
 
-/** Only the leader sees the nodes' answers, so its stored status counts while the upgrade runs. */
+/** Only the leader sees the nodes' responses, so its stored status counts while the upgrade runs. */
 export async function describeUpgrade(
   desired: StoredUpgrade | undefined,
   seen: Seen,

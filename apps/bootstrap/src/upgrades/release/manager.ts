@@ -29,7 +29,7 @@ import {
   inUpgradeOrder,
   isIncluded,
   isRunning,
-  reasonToRefuse,
+  reasonToReject,
   requireNextRelease,
   rolloutToAdvance,
   rolloutToShow,
@@ -120,7 +120,7 @@ export class ReleaseManager {
     const { schedule, acceptStall = false } = context.clusterSettings.current.debianUpdates ?? {};
     const isDue = (rollouts: Rollouts): boolean =>
       isDebianUpdateDue(schedule, Number(rollouts[1]?.release.id ?? 0), context.clock.wallTime()) &&
-      reasonToRefuse(rollouts) === undefined;
+      reasonToReject(rollouts) === undefined;
     if (this.#isStarting || !isDue(cached)) return false;
     const kubernetes = (await controlPlane.watches.kubernetesUpgrade.find(kube))?.data?.["state"];
     if (kubernetes === "upgrading" || kubernetes === "waiting" || !isDue(await this.#read())) return false;
@@ -274,6 +274,6 @@ export class ReleaseManager {
 }
 
 function requireIdle(rollouts: readonly (RolloutState | undefined)[]): void {
-  const reason = reasonToRefuse(rollouts);
+  const reason = reasonToReject(rollouts);
   if (reason !== undefined) throw new PeerApiError(409, reason);
 }

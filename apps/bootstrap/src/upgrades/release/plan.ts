@@ -80,20 +80,20 @@ export function cancelled(rollout: RolloutState, nodes: readonly ReleaseNode[]):
 }
 
 /** Returns why no other rollout may start. */
-export function reasonToRefuse(rollouts: readonly (RolloutState | undefined)[]): string | undefined {
+export function reasonToReject(rollouts: readonly (RolloutState | undefined)[]): string | undefined {
   const release = rollouts.find(isRunning)?.release;
   if (release) {
     const what = isUpdate(release) ? "a Debian update" : `the upgrade to ${release.version}`;
     return `${what} is in progress; see \`cluster-os upgrade status\`, or end it with \`cluster-os upgrade cancel\``;
   }
-  const turn = rollouts.find((rollout) => rollout?.turn)?.turn;
+  const slot = rollouts.find((rollout) => rollout?.turn)?.turn;
   const advice = "try again when it has rolled back, or revoke it if it is lost";
-  return turn && `${turn.node} is not back from the last upgrade; ${advice}`;
+  return slot && `${slot.node} is not back from the last upgrade; ${advice}`;
 }
 
 /**
  * The rollout that the leader advances, so that only one node is ever out. A finished bundle still serves the `online` nodes that
- * it has not upgraded. A finished update does not, because nobody expects its reboot.
+ * it has not upgraded. A finished update does not, because the administrator does not expect its reboot.
  */
 export function rolloutToAdvance(
   bundle: RolloutState | undefined,
@@ -111,5 +111,5 @@ export function rolloutToShow(rollouts: readonly (RolloutState | undefined)[]): 
   const latest = rollouts
     .filter((rollout) => rollout !== undefined)
     .sort((left, right) => Number(right.release.id) - Number(left.release.id));
-  return latest.find(({ turn }) => turn) ?? latest.find(isRunning) ?? latest[0];
+  return latest.find((rollout) => rollout.turn) ?? latest.find(isRunning) ?? latest[0];
 }

@@ -95,6 +95,7 @@ export const RolloutState = z.looseObject({
   isScheduled: z.boolean().optional(),
   heldBack: ReleaseReport.shape.heldBack,
   upgraded: z.array(z.string()),
+  /** The rollout slot: the one node that may be out of service. */
   turn: CurrentNode.optional(),
   /** Set once the rollout has been done. It then only serves nodes that return or join. */
   wasDone: z.boolean().optional(),

@@ -55,7 +55,7 @@ export function describeBundle(check: BundleCheck, nodes: readonly ReleaseNode[]
   };
 }
 
-/** Asks the online nodes what an update would change. `pause` waits between two queries of a node. */
+/** Queries the online nodes for what an update would change. `pause` waits between two queries of a node. */
 export async function dryRun(
   update: Update,
   nodes: readonly ReleaseNode[],
@@ -64,28 +64,28 @@ export async function dryRun(
 ): Promise<ReleaseReport> {
   const release = { ...update, apt: { ...update.apt, isDryRun: true } };
   const order: ReleaseOrder = { action: "prepare", release, holders: [], isDrained: false };
-  const ask = async (node: ReleaseNode): Promise<NodeProgress> => {
-    for (let silent = 0; silent < MAX_SILENT_POLLS; await pause()) {
+  const query = async (node: ReleaseNode): Promise<NodeProgress> => {
+    for (let missed = 0; missed < MAX_SILENT_POLLS; await pause()) {
       const response = await driver.order(node, order);
-      if (!response) silent += 1;
+      if (!response) missed += 1;
       else if (response.state !== "working") return response;
     }
     return { state: "failed", what: "its bootstrap does not respond" };
   };
-  const answers = new Map<string, Extract<NodeProgress, { state: "prepared" }>>();
+  const responses = new Map<string, Extract<NodeProgress, { state: "prepared" }>>();
   const failures: string[] = [];
   const queue = nodes.filter(({ isAlive }) => isAlive).values();
   const work = async (): Promise<void> => {
     for (const node of queue) {
-      const answer = await ask(node);
-      if (answer.state === "prepared") answers.set(node.name, answer);
-      if (answer.state === "failed") failures.push(`${node.name}: ${answer.what}`);
+      const response = await query(node);
+      if (response.state === "prepared") responses.set(node.name, response);
+      if (response.state === "failed") failures.push(`${node.name}: ${response.what}`);
       if (failures.length > 0) return;
     }
   };
   await Promise.all(Array.from({ length: MAX_CONCURRENT_FETCHES }, work));
-  const heldBack = [...new Set([...answers.values()].flatMap((answer) => answer.heldBack ?? []))];
-  const reboots = [...answers.values()].filter(({ needsReboot }) => needsReboot).length;
+  const heldBack = [...new Set([...responses.values()].flatMap((response) => response.heldBack ?? []))];
+  const reboots = [...responses.values()].filter(({ needsReboot }) => needsReboot).length;
   return {
     ...headOf(update),
     state: failures.length > 0 ? "stopped" : "planned",
@@ -93,10 +93,10 @@ export async function dryRun(
       failures[0] ?? `${reboots === 0 ? "no node" : `${reboots} of the nodes`} would be drained and rebooted`,
     ...(heldBack.length > 0 && { heldBack }),
     nodes: nodes.map((node) => {
-      const answer = answers.get(node.name);
+      const response = responses.get(node.name);
       return {
         ...nodeReport(node),
-        ...(answer && { needsReboot: answer.needsReboot, changes: answer.changes ?? [] }),
+        ...(response && { needsReboot: response.needsReboot, changes: response.changes ?? [] }),
       };
     }),
   };

@@ -1,4 +1,4 @@
-/** The steps of a bundle or a Debian update: all nodes prepare, then one at a time is cleared, installs, and stands its trial. */
+/** The steps of a bundle or a Debian update: all nodes prepare, then one at a time is cleared, installs, and runs its trial. */
 import type { Pass, Step, Strategy } from "../driver.ts";
 import {
   describePause,
@@ -40,45 +40,45 @@ export const RELEASE: Strategy<RolloutState, ReleaseNode, ReleaseOrder, NodeProg
   plan(seen) {
     const leader = seen.nodes.find(({ nodeId }) => nodeId === seen.self)?.name ?? "";
     const pass = { ...seen, nodes: inUpgradeOrder(seen.nodes, leader) };
-    const { turn, state } = pass.rollout;
+    const { turn: slot, state } = pass.rollout;
     const hasEnded = state === "none" || state === "stopped";
-    if (!turn) return hasEnded ? {} : prepare(pass);
-    const node = pass.nodes.find(({ name }) => name === turn.node);
-    if (hasEnded) return cleanUp(pass, turn, node);
-    if (!node) return { change: stopped(`${turn.node} left the cluster during its upgrade`) };
-    return turn.conditions ? install(pass, turn, node) : clear(pass, turn, node);
+    if (!slot) return hasEnded ? {} : prepare(pass);
+    const node = pass.nodes.find(({ name }) => name === slot.node);
+    if (hasEnded) return cleanUp(pass, slot, node);
+    if (!node) return { change: stopped(`${slot.node} left the cluster during its upgrade`) };
+    return slot.conditions ? install(pass, slot, node) : clear(pass, slot, node);
   },
 };
 
 function prepare(pass: ReleasePass): ReleaseStep {
-  const { rollout, nodes, answerOf } = pass;
+  const { rollout, nodes, responseOf } = pass;
   const due = nodes.filter((node) => isIncluded(rollout, node) && !rollout.upgraded.includes(node.name));
   const unprepared = due.filter((node) => node.isAlive && !preparationOf(pass, node));
   const next = async (): Promise<ReleaseStep> => {
     const held = nodes.flatMap(({ name }) => {
-      const answer = answerOf(name, "prepare");
-      return (answer && "heldBack" in answer && answer.heldBack) || [];
+      const response = responseOf(name, "prepare");
+      return (response && "heldBack" in response && response.heldBack) || [];
     });
     const heldBack = [...new Set([...(rollout.heldBack ?? []), ...held])].slice(0, MAX_HELD_BACK);
     return { change: { ...(await chooseNext(pass, due)), ...(heldBack.length > 0 && { heldBack }) } };
   };
-  return { ask: { ...order(pass, "prepare", unprepared), skipsFailures: rollout.wasDone === true }, next };
+  return { send: { ...order(pass, "prepare", unprepared), skipsFailures: rollout.wasDone === true }, next };
 }
 
 /** No node starts until all have prepared. Only a late node that rejects a finished bundle is left out. */
 async function chooseNext(pass: ReleasePass, due: readonly ReleaseNode[]): Promise<Partial<RolloutState>> {
-  const { rollout, answerOf } = pass;
+  const { rollout, responseOf } = pass;
   const fate = isUpdate(rollout.release) ? "is offline and was left out" : "is upgraded when it returns";
   const skipped = due.filter(({ isAlive }) => !isAlive).map(({ name }) => `${name} ${fate}`);
   const [ready, current, busy]: [ReleaseNode[], string[], string[]] = [[], [], []];
   for (const node of due.filter(({ isAlive }) => isAlive)) {
     if (busy.length === MAX_CONCURRENT_FETCHES) break;
-    const answer = answerOf(node.name, "prepare");
-    if (answer?.state === "prepared") ready.push(node);
-    else if (answer?.state === "current") current.push(node.name);
-    else if (answer?.state !== "failed") busy.push(`${node.name}: ${activityOf(answer)}`);
-    else if (rollout.wasDone) skipped.push(`${node.name}: ${answer.what}`);
-    else return stopped(`${node.name}: ${answer.what}`);
+    const response = responseOf(node.name, "prepare");
+    if (response?.state === "prepared") ready.push(node);
+    else if (response?.state === "current") current.push(node.name);
+    else if (response?.state !== "failed") busy.push(`${node.name}: ${activityOf(response)}`);
+    else if (rollout.wasDone) skipped.push(`${node.name}: ${response.what}`);
+    else return stopped(`${node.name}: ${response.what}`);
   }
   if (current.length > 0)
     return { ...upgrading("checking the nodes"), upgraded: [...rollout.upgraded, ...current] };
@@ -87,8 +87,8 @@ async function chooseNext(pass: ReleasePass, due: readonly ReleaseNode[]): Promi
   if (!next)
     return { state: "done", wasDone: true, what: skipped.slice(0, 5).join("; ") || "all nodes are upgraded" };
   const obstacle = (await unacceptedStall(pass, ready)) ?? (await gate(pass));
-  const turn = { node: next.name, needsReboot: preparationOf(pass, next)?.needsReboot === true };
-  return obstacle ?? { ...upgrading(`${next.name} is next`), turn };
+  const slot = { node: next.name, needsReboot: preparationOf(pass, next)?.needsReboot === true };
+  return obstacle ?? { ...upgrading(`${next.name} is next`), turn: slot };
 }
 
 /** A reboot starts the new Ceph at once, and Ceph wants its monitors upgraded first. A bundle's leader still comes last. */
@@ -124,7 +124,7 @@ async function gate({ cluster, nodes }: ReleasePass): Promise<Status | undefined
 }
 
 /** A drain can take days, so the gate is checked throughout. */
-async function clear(pass: ReleasePass, turn: CurrentNode, node: ReleaseNode): Promise<ReleaseStep> {
+async function clear(pass: ReleasePass, slot: CurrentNode, node: ReleaseNode): Promise<ReleaseStep> {
   if (!node.isAlive) return { change: { turn: undefined } };
   const obstacle = await gate(pass);
   if (obstacle) return { change: obstacle };
@@ -132,74 +132,78 @@ async function clear(pass: ReleasePass, turn: CurrentNode, node: ReleaseNode): P
     pass.rollout.acceptStall ? undefined : stopped(stallRejection(pass.rollout, node.name, reason));
   const change = {
     ...upgrading(`${node.name}: installing`),
-    turn: { ...turn, conditions: conditionsToKeep(node) },
+    turn: { ...slot, conditions: conditionsToKeep(node) },
   };
   return { clear: { node, onStall }, change };
 }
 
-function install(pass: ReleasePass, turn: CurrentNode, node: ReleaseNode): ReleaseStep {
-  const { rollout, answerOf, hasLasted } = pass;
+function install(pass: ReleasePass, slot: CurrentNode, node: ReleaseNode): ReleaseStep {
+  const { rollout, responseOf, hasLasted } = pass;
   const { name, role, isAlive } = node;
   const next = (): ReleaseStep | Promise<ReleaseStep> => {
-    const answer = answerOf(name, "install");
-    if (answer?.state === "trial") return judgeTrial(pass, turn, node, answer);
+    const response = responseOf(name, "install");
+    if (response?.state === "trial") return evaluateTrial(pass, slot, node, response);
     const upgraded = [...rollout.upgraded, name];
-    if (answer?.state === "current")
+    if (response?.state === "current")
       return { change: { ...upgrading(`${name} is upgraded`), turn: undefined, upgraded } };
-    const seen = turn.problem === undefined ? "" : ` (last seen: ${turn.problem})`;
-    if (answer?.state === "failed")
-      return { change: { ...stopped(`${name}: ${answer.what}${seen}`), turn: undefined } };
+    const seen = slot.problem === undefined ? "" : ` (last seen: ${slot.problem})`;
+    if (response?.state === "failed")
+      return { change: { ...stopped(`${name}: ${response.what}${seen}`), turn: undefined } };
     // The rollback also restarts bootstrap, which must not hide an earlier problem.
-    const problem = turn.problem ?? (answer ? undefined : activityOf(answer));
-    return { change: { ...upgrading(`${name}: ${activityOf(answer)}`), turn: { ...turn, problem } } };
+    const problem = slot.problem ?? (response ? undefined : activityOf(response));
+    return { change: { ...upgrading(`${name}: ${activityOf(response)}`), turn: { ...slot, problem } } };
   };
   // The lock of a server that does not come back has to expire, or no node could replace it.
   const isLost = !isAlive && hasLasted(`${name} is away`, rollout.release.timeoutSeconds * 1000);
-  return { lock: role === "server" && !isLost ? node : undefined, ask: order(pass, "install", [node]), next };
+  return {
+    lock: role === "server" && !isLost ? node : undefined,
+    send: order(pass, "install", [node]),
+    next,
+  };
 }
 
-async function judgeTrial(
+async function evaluateTrial(
   pass: ReleasePass,
-  turn: CurrentNode,
+  slot: CurrentNode,
   node: ReleaseNode,
   trial: Extract<NodeProgress, { state: "trial" }>,
 ): Promise<ReleaseStep> {
   const { rollout, cluster, hasLasted, timeouts } = pass;
   const problem =
     trial.problem ??
-    lostCondition(node, turn.conditions ?? []) ??
+    lostCondition(node, slot.conditions ?? []) ??
     (node.role === "server" ? await cluster.controlPlaneProblem() : undefined);
   const process = `${rollout.release.id} ${node.name} ${trial.startedAt}`;
   const hasPassed = problem === undefined && hasLasted(process, settleSeconds(timeouts) * 1000);
   const status = upgrading(`${node.name}: ${problem ?? "checking that it stays healthy"}`);
   return {
-    change: { ...status, turn: { ...turn, problem } },
-    ...(hasPassed && { ask: order(pass, "confirm", [node]) }),
+    change: { ...status, turn: { ...slot, problem } },
+    ...(hasPassed && { send: order(pass, "confirm", [node]) }),
   };
 }
 
 /** After a stop or a cancellation. A node whose rollback may still reboot it stays cordoned. */
-function cleanUp(pass: ReleasePass, turn: CurrentNode, node: ReleaseNode | undefined): ReleaseStep {
-  const endTurn = { change: { turn: undefined } };
-  if (!node || !turn.needsReboot || !turn.conditions) return endTurn;
+function cleanUp(pass: ReleasePass, slot: CurrentNode, node: ReleaseNode | undefined): ReleaseStep {
+  const releaseSlot = { change: { turn: undefined } };
+  if (!node || !slot.needsReboot || !slot.conditions) return releaseSlot;
   const isBusy = (): boolean =>
-    ["trial", "working"].includes(pass.answerOf(node.name, "prepare")?.state ?? "working");
-  return { ask: order(pass, "prepare", [node]), next: () => (isBusy() ? {} : endTurn) };
+    ["trial", "working"].includes(pass.responseOf(node.name, "prepare")?.state ?? "working");
+  return { send: order(pass, "prepare", [node]), next: () => (isBusy() ? {} : releaseSlot) };
 }
 
 function order(pass: ReleasePass, action: ReleaseOrder["action"], nodes: readonly ReleaseNode[]) {
-  const { release, from, upgraded, turn } = pass.rollout;
+  const { release, from, upgraded, turn: slot } = pass.rollout;
   const sources = pass.nodes.filter((node) => preparationOf(pass, node) ?? upgraded.includes(node.name));
   const holders = holdersOf(from, sources);
-  return { nodes, part: action, order: { action, release, holders, isDrained: turn?.needsReboot === true } };
+  return { nodes, part: action, order: { action, release, holders, isDrained: slot?.needsReboot === true } };
 }
 
-function preparationOf({ answerOf }: ReleasePass, { name }: ReleaseNode) {
-  const answer = answerOf(name, "prepare");
-  return answer?.state === "prepared" ? answer : undefined;
+function preparationOf({ responseOf }: ReleasePass, { name }: ReleaseNode) {
+  const response = responseOf(name, "prepare");
+  return response?.state === "prepared" ? response : undefined;
 }
 
-function activityOf(answer: NodeProgress | undefined): string {
-  if (!answer) return "its bootstrap does not respond";
-  return "what" in answer ? answer.what : "installing";
+function activityOf(response: NodeProgress | undefined): string {
+  if (!response) return "its bootstrap does not respond";
+  return "what" in response ? response.what : "installing";
 }

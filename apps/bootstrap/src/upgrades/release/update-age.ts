@@ -12,9 +12,9 @@ import type { ReleaseInstaller } from "./installer.ts";
 const TOPIC = "debian-age";
 const METRICS = "/run/cluster-os-metrics/debian.prom";
 const CONCURRENT_QUERIES = 32;
-/** `cluster-os status` waits for the answers. */
+/** `cluster-os status` waits for the responses. */
 const QUERY_MS = 3_000;
-const Answer = z.object({ updatedAt: z.int() });
+const UpdateAgeResponse = z.object({ updatedAt: z.int() });
 
 /** Reports when the nodes last got Debian's updates. Nodes are queried only on request. */
 export class UpdateAge {
@@ -67,10 +67,10 @@ export class UpdateAge {
     const queue = members.filter(({ nodeId, isAlive }) => isAlive && nodeId !== self).values();
     const work = async (): Promise<void> => {
       for (const { nodeId } of queue) {
-        const answer = Answer.safeParse(
+        const response = UpdateAgeResponse.safeParse(
           await this.#cluster.send(nodeId, TOPIC, {}, signal).catch(() => undefined),
         );
-        if (answer.success) times.set(nodeId, answer.data.updatedAt);
+        if (response.success) times.set(nodeId, response.data.updatedAt);
       }
     };
     await Promise.all(Array.from({ length: CONCURRENT_QUERIES }, work));

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { expect } from "chai";
 import {
   mayHaveJobs,
-  reasonToRefuse,
+  reasonToReject,
   rolloutToAdvance,
   rolloutToShow,
 } from "../../../src/upgrades/release/plan.ts";
@@ -224,8 +224,8 @@ describe("the rollout of Debian's updates", () => {
     expect(rolloutToAdvance(bundle, done, joined)).to.equal(bundle);
     expect(rolloutToAdvance(bundle, done, () => ["s1"])).to.equal(undefined);
     expect([rolloutToShow([bundle, done]), rolloutToShow([late, done])]).to.deep.equal([done, late]);
-    expect(reasonToRefuse([bundle, update])).to.include("a Debian update is in progress");
-    expect(reasonToRefuse([bundle, stuck])).to.include("w4 is not back");
-    expect(reasonToRefuse([bundle, { ...stuck, turn: undefined }])).to.equal(undefined);
+    expect(reasonToReject([bundle, update])).to.include("a Debian update is in progress");
+    expect(reasonToReject([bundle, stuck])).to.include("w4 is not back");
+    expect(reasonToReject([bundle, { ...stuck, turn: undefined }])).to.equal(undefined);
   });
 });
