@@ -170,7 +170,7 @@ describe("kubectl", () => {
       name: "fails without a lab or a node",
       lab: [],
       off: [],
-      message: "bootstrap is not running on this machine",
+      message: "bootstrap is not running on this host",
     },
   ];
   for (const { name, lab, off, message } of cases) {
@@ -203,7 +203,7 @@ describe("members", () => {
     expect({ exitCode, stderr }).to.deep.equal({
       exitCode: 1,
       stderr:
-        "cluster-os: cannot get the member list from any node: bootstrap is not running on this machine\n  try: cluster-os status\n",
+        "cluster-os: cannot get the member list from any node: bootstrap is not running on this host\n  try: cluster-os status\n",
     });
   });
 });

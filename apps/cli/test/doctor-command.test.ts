@@ -145,7 +145,7 @@ describe("cluster-os doctor", () => {
   });
 
   it("lists the sources that it could not read", async () => {
-    const bare = new FakeMachine(1, new Error("bootstrap is not running on this machine"));
+    const bare = new FakeMachine(1, new Error("bootstrap is not running on this host"));
     const facts = await gatherFacts(bare, { nowMs: NOW_MS, retryMs: 1 });
     expect(unread(facts)).to.deep.equal([
       "units",

@@ -157,7 +157,7 @@ const CASES: readonly Case[] = [
   },
   {
     name: "an unresponsive bootstrap, with the reason",
-    facts: facts({ status: undefined, statusError: "bootstrap is not running on this machine" }),
+    facts: facts({ status: undefined, statusError: "bootstrap is not running on this host" }),
     expected: ["bootstrap-silent error: not running"],
   },
   {

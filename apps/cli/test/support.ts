@@ -435,5 +435,5 @@ function voters(...failed: readonly number[]) {
 
 /** A host that is not a node, so nothing listens on its socket. */
 function absent(): Host {
-  return new FakeMachine(0, new Error("bootstrap is not running on this machine"));
+  return new FakeMachine(0, new Error("bootstrap is not running on this host"));
 }

@@ -286,7 +286,7 @@ function explain(cause: unknown, path: string, timedOutAfterMs: number | undefin
     case "ECONNREFUSED":
       return new LocalApiError(
         "not-running",
-        `bootstrap is not running on this machine (nothing listens on ${path}); ${STATUS_HINT}`,
+        `bootstrap is not running on this host (nothing listens on ${path}); ${STATUS_HINT}`,
         { cause },
       );
     case "EACCES":

@@ -111,16 +111,16 @@ export function readSlurmKeys(secret: unknown): SlurmKeys | undefined {
   const { annotations } = parsed.metadata;
   const { current, next, jwt } = parsed.data;
   const nextGeneration = annotations[annotation("next")] as number | undefined;
-  const nextMadeAt = annotations[annotation("next-made-at")] as string | undefined;
+  const nextCreatedAt = annotations[annotation("next-made-at")] as string | undefined;
   const switchAt = annotations[annotation("switch-at")] as string | undefined;
-  const hasNext = next && nextGeneration !== undefined && nextMadeAt !== undefined;
+  const hasNext = next && nextGeneration !== undefined && nextCreatedAt !== undefined;
   return {
     current: {
       generation: annotations[annotation("current")] as number,
       madeAt: annotations[annotation("current-made-at")] as string,
       secret: current,
     },
-    ...(hasNext && { next: { generation: nextGeneration, madeAt: nextMadeAt, secret: next } }),
+    ...(hasNext && { next: { generation: nextGeneration, madeAt: nextCreatedAt, secret: next } }),
     ...(hasNext && switchAt !== undefined && { switchAt }),
     jwt,
     askedBy: annotations[annotation("asked-by")] as string,
