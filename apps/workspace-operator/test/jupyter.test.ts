@@ -1,7 +1,8 @@
-import { clusterNodeObject, type ClusterNodeObject } from "@cluster-os/api";
+import { clusterNodeObject, JUPYTER_BUILD_LABEL, type ClusterNodeObject } from "@cluster-os/api";
 import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { operatorDeployment, placeOperator } from "../src/jupyter/deployment.ts";
+import { isRejected } from "../src/jupyter/rejected-pods.ts";
 
 const OLD = "registry.local/cluster-os/jupyterhub-operator:0.9.0-aaaaaaaaaaaa";
 const NEW = "registry.local/cluster-os/jupyterhub-operator:0.10.0-bbbbbbbbbbbb";
@@ -42,4 +43,26 @@ describe("the Deployment of jupyterhub-operator", () => {
       [`${probe}.timeoutSeconds`]: 13,
     });
   });
+});
+
+describe("the pods that an upgrade leaves behind", () => {
+  const build = { [JUPYTER_BUILD_LABEL]: "aaaaaaaaaaaa" };
+  const rejected = { phase: "Failed", reason: "NodeAffinity" };
+  for (const [what, nodeSelector, status, expected] of [
+    ["include a pod of the previous build that the kubelet rejected", build, rejected, true],
+    ["exclude a pod that still runs", build, { phase: "Running" }, false],
+    ["exclude a pod that failed for another reason", build, { phase: "Failed", reason: "Evicted" }, false],
+    ["exclude a user's rejected pod", { "example.org/fast": "yes" }, rejected, false],
+  ] as const) {
+    it(what, () => {
+      const pod = {
+        apiVersion: "v1",
+        kind: "Pod",
+        metadata: { name: "hub" },
+        spec: { nodeSelector },
+        status,
+      };
+      expect(isRejected(pod)).to.equal(expected);
+    });
+  }
 });

@@ -10,8 +10,9 @@ import { feed, RESOURCES } from "@cluster-os/kube";
 import { again } from "@cluster-os/reconcile";
 import type { WorkspaceContext } from "../context.ts";
 import { operatorDeployment, placeOperator } from "./deployment.ts";
+import { deleteRejectedPods } from "./rejected-pods.ts";
 
-/** The Deployment is not watched. This restores it if it is deleted. */
+/** The Deployment is not watched. This restores it if it is deleted, and finds rejected pods. */
 const REAPPLY_MS = 300_000;
 
 /** Runs jupyterhub-operator while a node has the package cluster-os-jupyter, which holds its image. */
@@ -26,6 +27,7 @@ export function addJupyterHubOperator(context: WorkspaceContext): void {
     }
     const options = { fieldManager: WORKSPACE_OPERATOR_NAME, force: true, signal };
     await client.apply(RESOURCES.deployment, operatorDeployment(placement, timeouts), options);
+    await deleteRejectedPods(context, signal);
     return again(REAPPLY_MS);
   });
   const relevant = ({ status }: ClusterNodeObject): unknown =>

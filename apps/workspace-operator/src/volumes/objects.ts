@@ -53,6 +53,7 @@ interface ContainerStatus {
 
 export interface Pod extends KubeObject {
   readonly spec: {
+    readonly nodeSelector?: Readonly<Record<string, string>>;
     readonly volumes?: readonly {
       readonly name: string;
       readonly hostPath?: { readonly path: string };
@@ -61,6 +62,8 @@ export interface Pod extends KubeObject {
     }[];
   };
   readonly status?: {
+    readonly phase?: string;
+    readonly reason?: string;
     readonly containerStatuses?: readonly ContainerStatus[];
     readonly initContainerStatuses?: readonly ContainerStatus[];
   };
