@@ -25,6 +25,21 @@ describe("drain with shared storage", () => {
     expect(stdout).to.match(/waiting for shared storage[^]*can be powered off/);
   });
 
+  it("finishes on a server that the command demotes, with the kubelet's credentials", async () => {
+    const { machine } = cluster(filesystem(3));
+    const controlPlane = { voters: [{ index: 2, name: SECOND, healthy: true }], learners: [] };
+    machine.run = () => {
+      machine.response = nodeStatus(1, { role: "worker", controlPlane });
+      return Promise.resolve(0);
+    };
+    const connect = machine.kubernetes;
+    const accesses: unknown[] = [];
+    machine.kubernetes = (access) => (accesses.push(access), connect(access));
+    const { stdout } = await type(`drain ${FIRST} --anyway`, { localHost: machine, secondsPerClockRead: 30 });
+    expect(stdout).to.include(`${FIRST} can be powered off`);
+    expect(JSON.stringify(accesses.at(-1))).to.include("kubelet");
+  });
+
   it("never calls the node safe to power off while Ceph needs it, even with --yes", async () => {
     const { exitCode, stdout, stderr } = await type(`drain ${SECOND} --yes`, {
       ...cluster(BUSY),
@@ -48,10 +63,10 @@ describe("drain with shared storage", () => {
     ["--yes", 0],
   ] as const) {
     it(`drains one of two nodes after ${flag || "one confirmation"}`, async () => {
-      let asked = 0;
-      const confirm = () => Promise.resolve((asked += 1) > 0);
+      let prompts = 0;
+      const confirm = () => Promise.resolve((prompts += 1) > 0);
       const { exitCode } = await type(`drain ${SECOND} ${flag}`, { ...cluster(filesystem(2)), confirm });
-      expect({ exitCode, asked }).to.deep.equal({ exitCode: 0, asked: questions });
+      expect({ exitCode, prompts }).to.deep.equal({ exitCode: 0, prompts: questions });
     });
   }
 });

@@ -1,5 +1,11 @@
 /** Checks that taking a node out harms neither the availability of the shared file system nor its data. */
-import { mayLeave, mayStop, mayStopDrained, type StorageDecision } from "@cluster-os/api";
+import {
+  mayLeave,
+  mayStop,
+  mayStopDrained,
+  type SharedFilesystemObject,
+  type StorageDecision,
+} from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { CommandError, type Context } from "../command.ts";
 import { findServer } from "../kubectl.ts";
@@ -26,7 +32,8 @@ export class StopGuard {
 
   /** Call it before anything is changed, so that declining leaves nothing to undo. */
   async confirmOutage(): Promise<void> {
-    const { verdict, reason } = await waitForApi(this.#context, () => this.#decide(mayStop));
+    const filesystem = await waitForApi(this.#context, () => this.#readOnServer());
+    const { verdict, reason } = this.#decide(mayStop, filesystem);
     if (verdict === "confirm") await this.#confirm(reason, "was not drained");
   }
 
@@ -34,10 +41,13 @@ export class StopGuard {
     const { program } = this.#context;
     // The API may be briefly unavailable after a server was demoted.
     const check = (): Promise<StorageDecision> =>
-      this.#decide(mayStopDrained).catch((error: unknown) => {
-        if (!(error instanceof CommandError)) throw error;
-        return { verdict: "wait", reason: error.message.split("\n", 1).join("") };
-      });
+      this.#readAfterDemotion().then(
+        (filesystem) => this.#decide(mayStopDrained, filesystem),
+        (error: unknown) => {
+          if (!(error instanceof CommandError)) throw error;
+          return { verdict: "wait", reason: error.message.split("\n", 1).join("") };
+        },
+      );
     const { verdict, reason } = await settle(check, { timeoutMs: STOP_TIMEOUT_MS, onWait }, this.#context);
     if (verdict === "yes") return;
     if (verdict === "confirm") return this.#confirm(reason, "is cordoned, but still needed");
@@ -47,10 +57,21 @@ export class StopGuard {
     });
   }
 
-  async #decide(check: typeof mayStop): Promise<StorageDecision> {
-    const context = this.#context;
-    const server = await findServer((await findSite(context)).hosts, context);
-    return check(await readFilesystem(server, "server"), this.#node, context.clock.wallTime());
+  async #readOnServer(): Promise<SharedFilesystemObject | undefined> {
+    const { hosts } = await findSite(this.#context);
+    return readFilesystem(await findServer(hosts, this.#context), "server");
+  }
+
+  /** A server on which `drain` runs may have demoted itself. It then has only the kubelet's credentials. */
+  async #readAfterDemotion(): Promise<SharedFilesystemObject | undefined> {
+    const site = await findSite(this.#context);
+    if (site.kind === "lab") return this.#readOnServer();
+    const [observation] = await observe(site.hosts);
+    return readFilesystem(site.hosts[0], observation?.status?.role);
+  }
+
+  #decide(check: typeof mayStop, filesystem: SharedFilesystemObject | undefined): StorageDecision {
+    return check(filesystem, this.#node, this.#context.clock.wallTime());
   }
 
   async #confirm(reason: string, outcome: string): Promise<void> {
