@@ -82,7 +82,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   "libs/simulator/src/explore.ts": "runs many simulations, reads its seed and reports their duration",
   "libs/simulator/src/explore-autopilot.ts": "the same for autopilot",
   "libs/simulator/src/explore-fencing.ts": "the same for fencing",
-  "libs/simulator/src/explore-merger.ts": "the same for cluster merges",
+  "libs/simulator/src/explore-merge.ts": "the same for cluster merges",
   "libs/simulator/src/explore-replication.ts": "the same for replication",
   "libs/simulator/src/explore-rotation.ts": "the same for gossip key rotation",
 };

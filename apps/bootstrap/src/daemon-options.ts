@@ -49,8 +49,8 @@ export interface DaemonOptions {
    * only after a failure.
    */
   readonly onDeparture: (hasLeft: boolean) => void;
-  /** Called when this node's cluster has dissolved and its state is cleared. A new process joins the next cluster. */
-  readonly onDissolution: () => void;
+  /** Called when this node's cluster has merged into another and its state is cleared. A new process joins the next cluster. */
+  readonly onMerged: () => void;
   readonly distribution: Distribution;
   readonly agent: { start(signal: AbortSignal): Promise<void>; stop(signal: AbortSignal): Promise<void> };
   /** Whether to run exporters and write the overview. Daemons that share a host, as in tests, must not. */

@@ -111,7 +111,7 @@ async function main(): Promise<void> {
     // Deferred until the response to the leave request has been sent.
     onDeparture: (hasLeft) =>
       setImmediate(() => (hasLeft ? stopDeparted(daemon, names, logger) : stop(daemon, 1))),
-    onDissolution: () => setImmediate(() => stop(daemon, 0)),
+    onMerged: () => setImmediate(() => stop(daemon, 0)),
     distribution: await openDistribution(config.kubernetes, {
       host: observedHost(scaleHostTimeouts(linuxHost, timeouts.scale), (change) =>
         logger.info("changing Kubernetes on this node", { [CHANGE_FIELD]: "kubernetes", change }),

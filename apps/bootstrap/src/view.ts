@@ -5,7 +5,7 @@ import type { Member } from "@cluster-os/membership";
 import { meshAddress, type AddressPlan } from "@cluster-os/mesh";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import { compareText } from "@cluster-os/std";
-import { versionHold } from "./protocol/version-skew.ts";
+import { versionBlocker } from "./protocol/version-skew.ts";
 
 /** A member with its index and the mesh address derived from it. */
 export interface PlacedMember {
@@ -100,11 +100,11 @@ export class View {
   }
 
   /** Returns why the servers' versions block changes to the control plane, if they do. */
-  versionHold(): string | undefined {
+  versionBlocker(): string | undefined {
     const { nodeId, diagnostics } = this.#protocol.status;
     const members = this.#protocol.members();
     const own = members.find((member) => member.nodeId === nodeId)?.description?.version;
-    return own && versionHold({ own, servers: this.servers, members, diagnostics });
+    return own && versionBlocker({ own, servers: this.servers, members, diagnostics });
   }
 
   isRevoked(nodeId: NodeId): boolean {

@@ -27,7 +27,7 @@ const autopilot = {
   epoch: 0,
   servers: [],
   plan: settled,
-  answering: 3,
+  healthyVoters: 3,
   isLeader: true,
   pause: undefined,
   at: 0,
@@ -218,9 +218,9 @@ describe("the cluster-wide settings", () => {
       expect(
         await object.read().then(
           () => "read",
-          () => "refused",
+          () => "rejected",
         ),
-      ).to.equal("refused");
+      ).to.equal("rejected");
     });
   });
 });

@@ -72,7 +72,7 @@ describe("planRecovery", () => {
         wanted: "other",
         sources: [...quorumLost.sources, { name: "far", takenAt: 0, holders: ["n-d", "n-e"] }],
       },
-      "refuse: no snapshot other was found on this node or any reachable node; there are own, new, old, far (kept by n-d and n-e)",
+      "reject: no snapshot other was found on this node or any reachable node; there are own, new, old, far (kept by n-d and n-e)",
     ],
     [
       "rejects an unknown snapshot, and lists only the newest available ones",
@@ -80,44 +80,44 @@ describe("planRecovery", () => {
         wanted: "other",
         sources: ["f", "e", "d", "c", "b", "a"].map((name, at) => ({ name, takenAt: 6 - at })),
       },
-      "refuse: no snapshot other was found on this node or any reachable node; there are f, e, d, c, b and older ones",
+      "reject: no snapshot other was found on this node or any reachable node; there are f, e, d, c, b and older ones",
     ],
     [
       "rejects an unknown snapshot when there is no source at all",
       { wanted: "other", sources: [] },
-      "refuse: no snapshot other was found on this node or any reachable node; there is none",
+      "reject: no snapshot other was found on this node or any reachable node; there is none",
     ],
     [
       "rejects a node without data or snapshots",
       { sources: [] },
-      "refuse: this node has no etcd data and no snapshot",
+      "reject: this node has no etcd data and no snapshot",
     ],
     [
       "rejects a cluster that has quorum",
       { members: three(["n-a", "n-b"]) },
-      "refuse: etcd has quorum, so there is nothing to recover",
+      "reject: etcd has quorum, so there is nothing to recover",
       "2 of 3 voters are healthy: etcd has quorum (2 needed)",
     ],
     [
       "rejects while another voter's node is alive, because quorum can return without data loss",
       { alive: ["n-a", "n-b"] },
-      "refuse: n-b still responds: quorum returns without data loss once etcd runs there again",
+      "reject: n-b still responds: quorum returns without data loss once etcd runs there again",
     ],
     [
       "rejects a worker",
       { role: "worker" },
-      "refuse: this node is not a server; run the command on one of n-a, n-b, n-c",
+      "reject: this node is not a server; run the command on one of n-a, n-b, n-c",
     ],
     [
       "rejects a node without the cluster signing key",
       { hasAuthorityKey: false },
-      "refuse: this node does not have the authority key, so other nodes would reject the recovery",
+      "reject: this node does not have the authority key, so other nodes would reject the recovery",
     ],
   ];
   for (const [name, change, expected, state] of cases) {
     it(name, () => {
       const plan = planRecovery({ ...quorumLost, ...change });
-      expect(plan.kind === "refuse" ? `refuse: ${plan.reason}` : `restore ${plan.source.name}`).to.equal(
+      expect(plan.kind === "reject" ? `reject: ${plan.reason}` : `restore ${plan.source.name}`).to.equal(
         expected,
       );
       if (state !== undefined) expect(plan.state).to.equal(state);
@@ -186,11 +186,11 @@ describe("a recovery", () => {
     const recovery = new Recovery({
       observe: () => Promise.resolve({ ...quorumLost, sources }),
       sourceOf: () => Promise.resolve({ kind: "own" }),
-      restore: () => Promise.reject(new Error("etcdutl ended with 1")),
+      restore: () => Promise.reject(new Error("etcdutl exited with 1")),
       logger: silentLogger,
     });
     const failure = await recovery.recover({ confirmed: true }).catch(String);
-    expect(failure).to.include("etcdutl ended with 1").and.include("recover --from SNAPSHOT --yes");
+    expect(failure).to.include("etcdutl exited with 1").and.include("recover --from SNAPSHOT --yes");
     expect(failure).to.match(/there are new, old, far \(kept by n-d\)$/);
   });
 

@@ -141,7 +141,7 @@ describe("the Kubernetes loop", () => {
     status = { ...SERVER, apiReady: false };
     await probe.status(signal);
     expect(fired).to.equal(1);
-    const fail = () => probe.watch(() => Promise.reject(new Error("refused"))).catch(() => "failed");
+    const fail = () => probe.watch(() => Promise.reject(new Error("rejected"))).catch(() => "failed");
     expect([await fail(), await fail(), fired]).to.deep.equal(["failed", "failed", 2]);
   });
 });

@@ -1,7 +1,7 @@
 import { generateIdentity } from "@cluster-os/identity";
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
-import { areCompatibleVersions, versionHold, versionProblems } from "../src/protocol/version-skew.ts";
+import { areCompatibleVersions, versionBlocker, versionProblems } from "../src/protocol/version-skew.ts";
 
 const { nodeId } = generateIdentity(seededRng(1));
 const member = (version: string, status = "alive") => [{ nodeId, status, description: { version } }];
@@ -27,11 +27,14 @@ describe("version skew", () => {
   it("blocks autopilot only for a server that is running", () => {
     const seen = { own: "0.1.0", servers: [nodeId], members: member("0.3.0"), diagnostics: [] };
     const failed = { ...seen, members: member("0.3.0", "failed") };
-    expect(versionHold(seen)).to.contain("0.3.0");
-    expect(versionHold({ ...seen, servers: [] })).to.equal(undefined);
-    expect(versionHold(failed)).to.equal(undefined);
+    expect(versionBlocker(seen)).to.contain("0.3.0");
+    expect(versionBlocker({ ...seen, servers: [] })).to.equal(undefined);
+    expect(versionBlocker(failed)).to.equal(undefined);
     expect(
-      versionHold({ ...failed, diagnostics: [{ kind: "incompatible-version", nodeId, version: "2.0.0" }] }),
+      versionBlocker({
+        ...failed,
+        diagnostics: [{ kind: "incompatible-version", nodeId, version: "2.0.0" }],
+      }),
     ).to.contain("2.0.0");
   });
 });

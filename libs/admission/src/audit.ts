@@ -48,7 +48,7 @@ export const AuditEvent = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("renewal"), nodeId: NodeId, at: UnixMs }),
   /** A node changed to another Kubernetes version. */
   z.object({ kind: z.literal("upgrade"), nodeId: NodeId, version: z.string().max(40) }),
-  /** Another cluster dissolved, and its nodes join this one. */
+  /** Another cluster merged into this one, and its nodes join. */
   z.object({ kind: z.literal("merger"), clusterId: ClusterId, into: ClusterId }),
   z.object({ kind: z.literal("join-key"), sequence: z.int().min(1), id: JoinKeyId }),
   z.object({ kind: z.literal("ring-key"), id: z.int().min(1) }),

@@ -13,23 +13,23 @@ import type { Rng } from "@cluster-os/std";
 import { z } from "zod";
 import { AdmissionError } from "./errors.ts";
 import { Bytes, Bytes32, NodeIndex, UnixMs } from "./fields.ts";
-import { sealFounderSecrets } from "./founder-secrets.ts";
+import { sealInitialMemberSecrets } from "./initial-member-secrets.ts";
 import type { RingKey } from "./ring-key-record.ts";
 
 /** An initial member, which the genesis record itself admits, with the keys that it had at that time. */
-export const Founder = z.object({
+export const InitialMember = z.object({
   nodeId: NodeId,
   wireguardKey: Bytes32,
   sealingKey: Bytes32,
   index: NodeIndex,
 });
-export type Founder = z.infer<typeof Founder>;
+export type InitialMember = z.infer<typeof InitialMember>;
 
 /** The immutable bootstrap record of a cluster. It contains the authority key and is signed by it. */
 export const GenesisPayload = z.object({
   /** Informational only. */
   createdAt: UnixMs,
-  founders: z.array(Founder).min(1),
+  founders: z.array(InitialMember).min(1),
   /** The initial members that run the control plane, in order. The first initializes Kubernetes in bootstrap epoch 0. */
   servers: z.array(NodeId).min(1),
   authorityKey: Bytes32,
@@ -50,7 +50,7 @@ export interface Genesis {
 }
 
 export interface GenesisRequest {
-  readonly founders: readonly Founder[];
+  readonly founders: readonly InitialMember[];
   readonly servers: readonly NodeId[];
   readonly addressPlan: AddressPlan;
   readonly authority: SigningKey;
@@ -67,7 +67,7 @@ export function createGenesis(request: GenesisRequest): Genesis {
     const seed = servers.has(initialMember.nodeId) ? { authoritySeed: request.authority.seed } : {};
     return [
       initialMember.nodeId,
-      sealFounderSecrets(initialMember, { ringKey: request.ringKey, ...seed }, request.rng),
+      sealInitialMemberSecrets(initialMember, { ringKey: request.ringKey, ...seed }, request.rng),
     ];
   });
   const payload: GenesisPayload = {

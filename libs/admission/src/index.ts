@@ -8,7 +8,7 @@ export type { Authority } from "./authority.ts";
 export * from "./errors.ts";
 export { JoinKeyId } from "./fields.ts";
 export {
-  Founder,
+  InitialMember,
   GenesisPayload,
   clusterIdOf,
   createGenesis,
@@ -16,10 +16,10 @@ export {
   type Genesis,
   type GenesisRequest,
 } from "./genesis.ts";
-export { FounderSecrets, openFounderSecrets } from "./founder-secrets.ts";
+export { InitialMemberSecrets, openInitialMemberSecrets } from "./initial-member-secrets.ts";
 export * from "./index-plan.ts";
 export * from "./join-key-record.ts";
-export * from "./merger-records.ts";
+export * from "./merge-records.ts";
 export { GENESIS_RING_KEY_ID, KeyRing, type RingContents } from "./key-ring.ts";
 export * from "./ring-key-transfer.ts";
 export * from "./ring-key-record.ts";

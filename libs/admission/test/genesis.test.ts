@@ -5,7 +5,7 @@ import {
   AdmissionError,
   clusterIdOf,
   GenesisPayload,
-  openFounderSecrets,
+  openInitialMemberSecrets,
   openGenesis,
 } from "../src/index.ts";
 import { alice, authority, bob, carol, genesisOf, rng } from "./support.ts";
@@ -17,7 +17,7 @@ describe("genesis record", () => {
   it("round-trips, and its hash is the cluster ID", () => {
     const genesis = genesisOf();
     const opened = openGenesis(genesis.bytes);
-    expect(opened.payload.founders).to.deep.equal([alice.founder, bob.founder]);
+    expect(opened.payload.founders).to.deep.equal([alice.initialMember, bob.initialMember]);
     expect(opened.clusterId)
       .to.equal(clusterIdOf(genesis.bytes))
       .and.to.match(/^[0-9a-f]{32}$/);
@@ -27,17 +27,17 @@ describe("genesis record", () => {
   it("gives the gossip key to every initial member and the authority key only to servers", () => {
     const genesis = genesisOf();
     const ringKey = { id: 1, key: new Uint8Array(32).fill(7) };
-    expect(openFounderSecrets(genesis, alice.identity.nodeId, alice.sealing)).to.deep.equal({
+    expect(openInitialMemberSecrets(genesis, alice.identity.nodeId, alice.sealing)).to.deep.equal({
       ringKey,
       authoritySeed: authority.seed,
     });
-    expect(openFounderSecrets(genesis, bob.identity.nodeId, bob.sealing)).to.deep.equal({ ringKey });
+    expect(openInitialMemberSecrets(genesis, bob.identity.nodeId, bob.sealing)).to.deep.equal({ ringKey });
   });
 
   it("does not reveal its secrets to other nodes", () => {
     const genesis = genesisOf();
-    expect(() => openFounderSecrets(genesis, alice.identity.nodeId, bob.sealing)).to.throw(SealError);
-    expect(() => openFounderSecrets(genesis, carol.identity.nodeId, carol.sealing)).to.throw(
+    expect(() => openInitialMemberSecrets(genesis, alice.identity.nodeId, bob.sealing)).to.throw(SealError);
+    expect(() => openInitialMemberSecrets(genesis, carol.identity.nodeId, carol.sealing)).to.throw(
       AdmissionError,
       "not an initial member",
     );
@@ -47,28 +47,28 @@ describe("genesis record", () => {
   const rejected: readonly { name: string; payload: GenesisPayload; reason: string }[] = [
     {
       name: "an initial member twice",
-      payload: { ...good, founders: [alice.founder, { ...alice.founder, index: 2 }] },
+      payload: { ...good, founders: [alice.initialMember, { ...alice.initialMember, index: 2 }] },
       reason: "twice",
     },
     {
       name: "an index twice",
-      payload: { ...good, founders: [alice.founder, { ...bob.founder, index: 1 }] },
+      payload: { ...good, founders: [alice.initialMember, { ...bob.initialMember, index: 1 }] },
       reason: "one index",
     },
     {
       name: "a server twice",
-      payload: { ...good, servers: [alice.founder.nodeId, alice.founder.nodeId] },
+      payload: { ...good, servers: [alice.initialMember.nodeId, alice.initialMember.nodeId] },
       reason: "server twice",
     },
     {
       name: "a server that is not an initial member",
-      payload: { ...good, servers: [carol.founder.nodeId] },
+      payload: { ...good, servers: [carol.initialMember.nodeId] },
       reason: "not an initial member",
     },
     { name: "an initial member without secrets", payload: { ...good, secrets: {} }, reason: "no secrets" },
     {
       name: "an initial member whose key is of small order",
-      payload: { ...good, founders: [{ ...alice.founder, nodeId: smallOrder }] },
+      payload: { ...good, founders: [{ ...alice.initialMember, nodeId: smallOrder }] },
       reason: "small order",
     },
     {
@@ -95,9 +95,9 @@ describe("genesis record", () => {
 
   it("works with any sealing key of an initial member", () => {
     const sealing = generateAgreementKey(seededRng(5));
-    const initialMember = { ...carol.founder, sealingKey: sealing.publicKey };
+    const initialMember = { ...carol.initialMember, sealingKey: sealing.publicKey };
     const genesis = genesisOf({ founders: [initialMember], servers: [initialMember.nodeId], rng });
-    expect(openFounderSecrets(genesis, initialMember.nodeId, sealing).authoritySeed).to.deep.equal(
+    expect(openInitialMemberSecrets(genesis, initialMember.nodeId, sealing).authoritySeed).to.deep.equal(
       authority.seed,
     );
   });

@@ -6,7 +6,7 @@ import {
   type Identity,
 } from "@cluster-os/identity";
 import { seededRng } from "@cluster-os/std";
-import { createGenesis, type Founder, type Genesis, type GenesisRequest } from "../src/index.ts";
+import { createGenesis, type InitialMember, type Genesis, type GenesisRequest } from "../src/index.ts";
 
 export const rng = seededRng(20);
 export const authority = generateSigningKey(rng);
@@ -15,7 +15,7 @@ export const plan = { mesh: "10.86.0.0/16", pods: "10.112.0.0/12", services: "10
 export interface TestNode {
   readonly identity: Identity;
   readonly sealing: AgreementKey;
-  readonly founder: Founder;
+  readonly initialMember: InitialMember;
 }
 
 export function testNode(index: number): TestNode {
@@ -26,7 +26,7 @@ export function testNode(index: number): TestNode {
   return {
     identity,
     sealing,
-    founder: { nodeId: identity.nodeId, wireguardKey, sealingKey: sealing.publicKey, index },
+    initialMember: { nodeId: identity.nodeId, wireguardKey, sealingKey: sealing.publicKey, index },
   };
 }
 
@@ -36,7 +36,7 @@ export const carol = testNode(3);
 
 export function genesisOf(change: Partial<GenesisRequest> = {}): Genesis {
   return createGenesis({
-    founders: [alice.founder, bob.founder],
+    founders: [alice.initialMember, bob.initialMember],
     servers: [alice.identity.nodeId],
     addressPlan: plan,
     authority,

@@ -4,7 +4,7 @@ import { parseConfigFile } from "./parse.ts";
 import { repair } from "./repair.ts";
 import { CONFIG_FILE_PATH, type ClusterConfigFile } from "./schema/config-file.ts";
 
-/** The settings without which nobody can reach a node. */
+/** The settings without which a node is unreachable. */
 export type AccessSettings = Pick<ClusterConfigFile, "wifi" | "sshKeys">;
 
 /**

@@ -33,7 +33,7 @@ else {
       const call = network.start("neighbour", "bash", "-c", script);
       await once(call.stdout, "data");
       const echo = async (): Promise<string | undefined> => {
-        call.stdin.write("go on\n");
+        call.stdin.write("continue\n");
         return (await call).stdout.split("\n").at(-1);
       };
       return { echo };

@@ -85,7 +85,7 @@ export class ClusterMember {
     this.#ring.drive(now);
   }
 
-  /** Emits the effects for established, revoked and dissolved states, each once per process. */
+  /** Emits the effects for established, revoked and merged states, each once per process. */
   announce(now: Instant): void {
     const { store, dissolutions, emit } = this.#context;
     const { ledger, isRevoked } = this;

@@ -16,4 +16,10 @@ export {
   compareClusterReports as compareStandings,
   /** @deprecated Use `mergeBlocker`. */
   mergeBlocker as barredBy,
-} from "./merge/merger.ts";
+  /** @deprecated Use `MergeObserved`. */
+  type MergeObserved as MergerObserved,
+  /** @deprecated Use `MergeStep`. */
+  type MergeStep as MergerStep,
+  /** @deprecated Use `planMerge`. */
+  planMerge as planMerger,
+} from "./merge/plan.ts";

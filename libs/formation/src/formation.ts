@@ -191,7 +191,7 @@ export class Formation {
       return diagnose(this.#context, { kind: "foreign-tag", nodeId: beacon.nodeId }, now);
     }
     // Ignore a copied tag without a valid MAC. A node without a join key cannot check it.
-    if (beacon.standing === "other-key" && joinKeys.newest.isPresent) return;
+    if (beacon.keyRelation === "other-key" && joinKeys.newest.isPresent) return;
     const result = neighbours.onBeacon(beacon, from, now);
     if (result === "stale") return;
     if (result === "duplicate-identity")
@@ -200,18 +200,18 @@ export class Formation {
     this.#role.onBeacon(beacon, from, now);
   }
 
-  #checkRelease({ nodeId, standing, release }: ReceivedBeacon, now: Instant): void {
+  #checkRelease({ nodeId, keyRelation, release }: ReceivedBeacon, now: Instant): void {
     const version = incompatibleVersion(release);
-    if (version !== undefined && (standing === "same-key" || this.ledger?.roster.isAdmitted(nodeId)))
+    if (version !== undefined && (keyRelation === "same-key" || this.ledger?.roster.isAdmitted(nodeId)))
       diagnose(this.#context, { kind: "incompatible-version", nodeId, version }, now);
   }
 
   #becomeMember(genesis: Genesis, seeds: readonly Address[], now: Instant): void {
     const { store, dissolutions, identity, emit } = this.#context;
     const ledger = new Ledger(genesis, store, dissolutions);
-    // Emit this before the member's components emit anything. A revoked or dissolved node keeps its ledger
+    // Emit this before the member's components emit anything. A node that was revoked or whose cluster has merged keeps its ledger
     // but does not participate.
-    const isOut = ledger.isDissolved || ledger.roster.isRevoked(identity.nodeId);
+    const isOut = ledger.hasMerged || ledger.roster.isRevoked(identity.nodeId);
     if (!isOut) emit({ kind: "admitted", genesis, seeds });
     const { genesisBallot } = this.#joiner;
     this.#member = new ClusterMember(this.#context, ledger, { beacons: this.#beacons, genesisBallot, now });

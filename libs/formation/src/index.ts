@@ -11,7 +11,7 @@ export { joinKeyId } from "./admission/join-key.ts";
 export { AUDIT_HEAD_KEY } from "./records/ledger.ts";
 export type { OtherCluster, OwnClusterReport } from "./merge/report-exchange.ts";
 export * from "./merge/merge-passes.ts";
-export * from "./merge/merger.ts";
+export * from "./merge/plan.ts";
 export { NodeProtocol } from "./node-protocol/node-protocol.ts";
 export type {
   JoinStage,

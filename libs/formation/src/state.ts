@@ -38,7 +38,7 @@ export const NodeState = z.object({
   /** The record of the current join key, if there was a rotation. */
   joinKey: Bytes.optional(),
   /**
-   * A dissolved cluster's last join key. It replaces the configured key with ID `insteadOf`, which others may
+   * A former cluster's last join key. It replaces the configured key with ID `insteadOf`, which others may
    * no longer know.
    */
   inheritedJoinKey: z.object({ insteadOf: z.string(), key: Bytes }).optional(),
@@ -50,7 +50,7 @@ export const NodeState = z.object({
   established: Bytes.optional(),
   /** The newest record of the control-plane servers. */
   roles: Bytes.optional(),
-  /** Records of dissolved clusters. A former member of one never bootstraps another cluster. */
+  /** Records of clusters that merged into another. A former member of one never bootstraps another cluster. */
   dissolutions: z.array(Bytes).default([]),
   /** This node bootstrapped its cluster with a version that replaces unfit servers. */
   replacesUnfitServers: z.boolean().optional(),

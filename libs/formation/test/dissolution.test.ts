@@ -39,7 +39,7 @@ function seesBoth({ protocol }: ProtocolNode): boolean {
 }
 
 const clusterOf = ({ protocol }: ProtocolNode): string | undefined => protocol.status.clusterId;
-const isDissolved = ({ protocol }: ProtocolNode): boolean =>
+const hasMerged = ({ protocol }: ProtocolNode): boolean =>
   protocol.status.diagnostics.some(({ kind }) => kind === "dissolved");
 const serverOf = (nodes: readonly ProtocolNode[]): ProtocolNode =>
   nodes.find(({ protocol }) => protocol.authoritySeed !== undefined)!;
@@ -67,12 +67,12 @@ describe("two clusters that meet", () => {
   it("receive each other's status reports, which expire", () => {
     const { lan, left, right } = met();
     const [sender, receiver] = [serverOf(left), serverOf(right)];
-    const standingOf = () => receiver.protocol.otherClusters[0]?.standing;
-    expect(standingOf()).to.equal(undefined);
+    const receivedReport = () => receiver.protocol.otherClusters[0]?.standing;
+    expect(receivedReport()).to.equal(undefined);
     lan.feed(sender, { kind: "standing", standing: EMPTY });
-    lan.runUntil(() => standingOf() !== undefined, 5_000);
-    expect(standingOf()).to.deep.equal({ clusterId: clusterOf(sender), ...EMPTY });
-    lan.runUntil(() => standingOf() === undefined, 30_000);
+    lan.runUntil(() => receivedReport() !== undefined, 5_000);
+    expect(receivedReport()).to.deep.equal({ clusterId: clusterOf(sender), ...EMPTY });
+    lan.runUntil(() => receivedReport() === undefined, 30_000);
     expect(receiver.protocol.otherClusters).to.deep.equal([{ clusterId: clusterOf(sender) }]);
   });
 
@@ -104,13 +104,13 @@ describe("two clusters that meet", () => {
   });
 });
 
-describe("a cluster that dissolves", () => {
+describe("a cluster that merges into another", () => {
   it("loses all its members to the other cluster, and they bootstrap no new one", () => {
     const { lan, left, right } = met();
     const home = clusterOf(right[0]!)!;
     const former = clusterOf(left[0]!)!;
     lan.feed(serverOf(left), { kind: "dissolve", into: home, wasUnused: true });
-    lan.runUntil(() => left.every(isDissolved), 5_000);
+    lan.runUntil(() => left.every(hasMerged), 5_000);
     for (const { protocol } of left)
       expect(protocol.dissolutions[0]).to.include({ clusterId: protocol.status.clusterId, wasUnused: true });
     // One at a time, to show that a remaining member does not bring the first one back.
@@ -133,7 +133,7 @@ describe("a cluster that dissolves", () => {
     const { lan, left, right } = met({ leftKey: new Uint8Array(32).fill(6) });
     const home = clusterOf(right[0]!)!;
     lan.feed(serverOf(left), { kind: "dissolve", into: home });
-    lan.runUntil(() => left.every(isDissolved), 5_000);
+    lan.runUntil(() => left.every(hasMerged), 5_000);
     for (const node of left) forgetAndRestart(lan, node);
     lan.runUntil(() => {
       admitAll(lan, right);
@@ -154,12 +154,12 @@ describe("a cluster that dissolves", () => {
     }, 30_000);
     late.start(lan.now);
     lan.nodes.push(late);
-    lan.runUntil(() => isDissolved(late), 30_000);
+    lan.runUntil(() => hasMerged(late), 30_000);
     // After a restart at this point, it resumes stopping its work and does not participate.
     late.start(lan.now);
     late.effects = [];
     lan.run(1_000);
-    expect(isDissolved(late)).to.equal(true);
+    expect(hasMerged(late)).to.equal(true);
     expect(late.of("admitted")).to.deep.equal([]);
     forgetAndRestart(lan, late);
     lan.runUntil(() => {
@@ -171,7 +171,7 @@ describe("a cluster that dissolves", () => {
   it("never has its nodes bootstrap a cluster, even with willing candidates", () => {
     const { lan, left, right } = met();
     lan.feed(serverOf(left), { kind: "dissolve", into: clusterOf(right[0]!)! });
-    lan.runUntil(() => left.every(isDissolved), 5_000);
+    lan.runUntil(() => left.every(hasMerged), 5_000);
     lan.nodes.splice(0, lan.nodes.length, ...left);
     for (const node of left) forgetAndRestart(lan, node);
     const newcomer = lan.add();
@@ -190,7 +190,7 @@ describe("a cluster that dissolves", () => {
     const notice = (from: ProtocolNode): boolean => {
       const bytes = frame(signDissolutionNotice(record, from.identity));
       lan.feed(server, { kind: "datagram", from: from.address, bytes });
-      return isDissolved(server);
+      return hasMerged(server);
     };
     expect(notice(right[0]!)).to.equal(false);
     expect(notice(left.find((node) => node !== server)!)).to.equal(true);

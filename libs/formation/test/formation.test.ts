@@ -1,6 +1,6 @@
 import { DEFAULT_FORMATION_CONFIG, scaledFormationConfig } from "../src/config.ts";
 import { expect } from "chai";
-import { openFounderSecrets } from "@cluster-os/admission";
+import { openInitialMemberSecrets } from "@cluster-os/admission";
 import { generateAgreementKey, generateIdentity, nodeIdOf, publicKeyOf } from "@cluster-os/identity";
 import { compareText, seededRng } from "@cluster-os/std";
 import { frame } from "../src/records/frame.ts";
@@ -76,22 +76,22 @@ describe("genesis", () => {
       world.run(DEFAULT_FORMATION_CONFIG.aloneMs);
       expect(joiner.formation.stage).to.equal("applying");
       world.stop(member);
-      return { world, member, applicant: joiner };
+      return { world, member, joiner };
     };
 
     it("does not happen during a reboot of the only member", () => {
-      const { world, member, applicant } = waiting();
+      const { world, member, joiner } = waiting();
       world.run(150_000);
       world.start(member);
       world.run(60_000);
-      expect(applicant.clusterId).to.equal(undefined);
-      expect(applicant.formation.stage).to.equal("applying");
+      expect(joiner.clusterId).to.equal(undefined);
+      expect(joiner.formation.stage).to.equal("applying");
     });
 
     it("happens once the cluster stays offline", () => {
-      const { world, member, applicant } = waiting();
-      world.runUntil(() => applicant.clusterId !== undefined, 240_000);
-      expect(applicant.clusterId).not.to.equal(member.clusterId);
+      const { world, member, joiner } = waiting();
+      world.runUntil(() => joiner.clusterId !== undefined, 240_000);
+      expect(joiner.clusterId).not.to.equal(member.clusterId);
     });
   });
 
@@ -182,11 +182,13 @@ describe("genesis", () => {
     const [server, worker] = genesis.payload.founders.map(({ nodeId }) =>
       nodes.find((node) => node.nodeId === nodeId)!,
     );
-    expect(openFounderSecrets(genesis, server!.nodeId, server!.sealing).authoritySeed).to.not.equal(
+    expect(openInitialMemberSecrets(genesis, server!.nodeId, server!.sealing).authoritySeed).to.not.equal(
       undefined,
     );
     expect(worker!.store.state.authoritySeed).to.equal(undefined);
-    expect(() => openFounderSecrets(genesis, server!.nodeId, worker!.sealing)).to.throw("does not open");
+    expect(() => openInitialMemberSecrets(genesis, server!.nodeId, worker!.sealing)).to.throw(
+      "does not open",
+    );
   });
 
   it("excludes nodes with another join key, and reports them once", () => {

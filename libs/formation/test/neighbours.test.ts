@@ -18,7 +18,7 @@ type BeaconRow = readonly [
 function beaconOf([, bootCounter, instance, sequence]: BeaconRow): ReceivedBeacon {
   return {
     nodeId: NODE_ID,
-    standing: "same-key",
+    keyRelation: "same-key",
     tag: new Uint8Array(8),
     wireguardKey: new Uint8Array(32),
     sealingKey: new Uint8Array(32),

@@ -44,10 +44,10 @@ describe("key files", () => {
     await writeFile(join(directory, "ed25519.pem"), "");
     expect(
       await loadOrCreateKeys(directory, seededRng(2)).then(
-        () => "made",
-        () => "refused",
+        () => "created",
+        () => "rejected",
       ),
-    ).to.equal("refused");
+    ).to.equal("rejected");
   });
 
   it("rejects a damaged WireGuard key", async () => {

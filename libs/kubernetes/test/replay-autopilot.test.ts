@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { recordAutopilotRun, type Moment, type RecordedMachine } from "@cluster-os/simulator";
+import { recordAutopilotRun, type Moment, type RecordedNode } from "@cluster-os/simulator";
 import { findHyperkube } from "@cluster-os/tools/api-server";
 import { expect } from "chai";
 import { execa } from "execa";
@@ -74,8 +74,8 @@ function run(...args: readonly string[]) {
   });
 }
 
-const OFF: RecordedMachine = { power: "off", group: 0, hasMember: true, isServed: false };
-const IDLE: RecordedMachine = { power: "on", group: 0, hasMember: false, isServed: false };
+const OFF: RecordedNode = { power: "off", group: 0, hasMember: true, isServed: false };
+const IDLE: RecordedNode = { power: "on", group: 0, hasMember: false, isServed: false };
 /** Three servers and one spare node. */
 const HEALTHY: Moment = {
   atS: 0,
@@ -84,7 +84,7 @@ const HEALTHY: Moment = {
   machines: [node(true), node(true), node(true), IDLE],
 };
 
-function node(isServed: boolean): RecordedMachine {
+function node(isServed: boolean): RecordedNode {
   return { power: "on", group: 0, hasMember: true, isServed };
 }
 

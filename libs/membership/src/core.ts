@@ -5,7 +5,7 @@ import type { Awareness } from "./detector/awareness.ts";
 import type { MisconductTracker } from "./wire/misconduct.ts";
 import type { MembershipConfig } from "./config.ts";
 import type { MembershipCounters } from "./counters.ts";
-import type { FactStore } from "./gossip/facts.ts";
+import type { RecordStore } from "./gossip/record-store.ts";
 import type { LoadMonitor } from "./detector/load-monitor.ts";
 import type { Address } from "./table/member.ts";
 import type { Body } from "./wire/message.ts";
@@ -22,7 +22,7 @@ export interface Core {
   readonly rng: Rng;
   readonly self: Self;
   readonly table: MemberTable;
-  readonly facts: FactStore;
+  readonly records: RecordStore;
   readonly outbox: Outbox;
   readonly awareness: Awareness;
   readonly load: LoadMonitor;
@@ -30,7 +30,7 @@ export interface Core {
   readonly counters: MembershipCounters;
   readonly rules: MembershipRules;
   isAdmitted(nodeId: NodeId): boolean;
-  believesNewcomers(): boolean;
+  trustsNewcomers(): boolean;
 }
 
 /** Encodes a statement as a gossip update, with the address at which this node reaches its author. */

@@ -17,11 +17,11 @@ export interface MembershipCounters {
   replayed: number;
   /** Decrypted, but the sender's proof is invalid. */
   forged: number;
-  /** Authentic, but the sender is not admitted. Its facts were still processed. */
+  /** Authentic, but the sender is not admitted. Its cluster records were still processed. */
   unadmitted: number;
   /** Updates that are malformed or not signed by the node that they describe. */
   badNews: number;
-  /** Facts that `verifyFact` rejected. */
+  /** Cluster records that `verifyFact` rejected. */
   badFacts: number;
   /** Updates that were skipped because their sender is rate-limited for invalid data. */
   unread: number;

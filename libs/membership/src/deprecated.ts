@@ -11,3 +11,7 @@ export {
   /** @deprecated Use `MisconductReport`. */
   type MisconductReport as Misdeed,
 } from "./wire/misconduct.ts";
+export {
+  /** @deprecated Use `ClusterRecord`. */
+  type ClusterRecord as Fact,
+} from "./protocol.ts";

@@ -1,6 +1,6 @@
 /**
  * Failure detection and gossip without I/O: SWIM (Das, Gupta, Motivala 2002) with Lifeguard's local health
- * (Dadgar, Phillips, Currey 2018). It spreads the nodes' own statements and signed facts, and decides only
+ * (Dadgar, Phillips, Currey 2018). It spreads the nodes' own statements and signed cluster records, and decides only
  * which nodes are alive.
  */
 export { hostOf } from "./address.ts";
@@ -16,7 +16,7 @@ export { NodeDescription, type Address, type Member, type MemberStatus } from ".
 export { Membership } from "./membership.ts";
 export type {
   Datagram,
-  Fact,
+  ClusterRecord,
   MembershipEffect,
   MembershipInput,
   MembershipOptions,

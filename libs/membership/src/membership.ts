@@ -8,14 +8,20 @@ import { accusationsAgainst, receiverOf, type Core } from "./core.ts";
 import { zeroCounters, type MembershipCounters } from "./counters.ts";
 import { Detector } from "./detector/detector.ts";
 import { Exchange } from "./sync/exchange.ts";
-import { FactStore, type FactOutcome } from "./gossip/facts.ts";
+import { RecordStore, type RecordOutcome } from "./gossip/record-store.ts";
 import { Gate, type Authenticated } from "./wire/gate.ts";
 import { LoadMonitor } from "./detector/load-monitor.ts";
 import type { Address, Member } from "./table/member.ts";
 import { isOfIntroduction, type Body } from "./wire/message.ts";
 import { decodeUpdate, encodeUpdate, type Update } from "./gossip/update.ts";
 import { Outbox, type KnownReceiver } from "./wire/outbox.ts";
-import type { Datagram, Fact, MembershipEffect, MembershipInput, MembershipOptions } from "./protocol.ts";
+import type {
+  Datagram,
+  ClusterRecord,
+  MembershipEffect,
+  MembershipInput,
+  MembershipOptions,
+} from "./protocol.ts";
 import type { Statement } from "./wire/records.ts";
 import { SOUND_RULES } from "./rules.ts";
 import { Sealing } from "./wire/sealing.ts";
@@ -59,15 +65,15 @@ export class Membership {
       rng,
       self: new Self(identity, options.bootCounter, options.description, rules),
       table: new MemberTable(config),
-      facts: new FactStore((key, bytes) => options.verifyFact(key, bytes)),
+      records: new RecordStore((key, bytes) => options.verifyFact(key, bytes)),
       outbox,
-      conduct: new MisconductTracker((misdeed) => outbox.emit(misdeed)),
+      conduct: new MisconductTracker((violation) => outbox.emit(violation)),
       awareness: new Awareness(config.awarenessLimit),
       load: new LoadMonitor(),
       counters: zeroCounters(),
       rules,
       isAdmitted: (nodeId) => options.isAdmitted(nodeId),
-      believesNewcomers: () => options.believesNewcomers?.() ?? true,
+      trustsNewcomers: () => options.believesNewcomers?.() ?? true,
     };
     this.#core = core;
     this.#gate = new Gate(this.#sealing, core.counters, rules);
@@ -114,8 +120,8 @@ export class Membership {
     return this.#members.all;
   }
 
-  facts(): ReadonlyMap<string, Fact> {
-    return this.#core.facts.all;
+  facts(): ReadonlyMap<string, ClusterRecord> {
+    return this.#core.records.all;
   }
 
   counters(): Readonly<MembershipCounters> {
@@ -136,7 +142,7 @@ export class Membership {
         this.#core.self.describe(input.description);
         return this.#claims.spreadSelf();
       case "publish-fact":
-        this.#learnFact(input.key, input.bytes);
+        this.#learnRecord(input.key, input.bytes);
         return;
       case "send-message":
         return this.#sendMessage(input);
@@ -155,22 +161,22 @@ export class Membership {
     const passed = this.#gate.open(datagram.bytes);
     if ("why" in passed) {
       if (passed.why === "forged")
-        this.#core.conduct.refused({ nodeId: passed.sender, from, what: "forged" }, now);
+        this.#core.conduct.report({ nodeId: passed.sender, from, what: "forged" }, now);
       if (passed.why !== "unknownKey") return;
       const { sender, ringKeyId } = passed;
       return this.#core.outbox.emit({ kind: "unknown-ring-key", from, sender, ringKeyId });
     }
     const { sender, message } = passed;
     if (sender === this.#core.self.identity.nodeId) return this.#onOwnKey(passed, from);
-    if (!this.#core.isAdmitted(sender) && !this.#core.believesNewcomers()) {
+    if (!this.#core.isAdmitted(sender) && !this.#core.trustsNewcomers()) {
       this.#core.counters.unadmitted += 1;
       return;
     }
     const reporter = { nodeId: sender, from };
     const updates = this.#readUpdates(message.updates, reporter, now);
-    // Process facts first, because one of them may admit the sender.
-    const facts = updates.filter((item) => item.kind === "fact");
-    const learned = facts.filter(({ key, bytes: fact }) => this.#onFact(key, fact, reporter, now));
+    // Process records first, because one of them may admit the sender.
+    const records = updates.filter((item) => item.kind === "cluster-record");
+    const learned = records.filter(({ key, bytes: record }) => this.#onRecord(key, record, reporter, now));
     if (!this.#core.isAdmitted(sender)) return this.#reject(passed, from);
     this.#gate.accept(passed);
     this.#exchange.onResponse(from);
@@ -207,7 +213,7 @@ export class Membership {
     const isKnown = this.#core.table.has(sender);
     if (isKnown) this.#claims.recordContact(sender, from, now);
     const claimCorrections = updates.flatMap((item) =>
-      item.kind === "fact" ? [] : this.#claims.apply(item, reporter, now),
+      item.kind === "cluster-record" ? [] : this.#claims.apply(item, reporter, now),
     );
     if (!isKnown) this.#claims.recordContact(sender, from, now);
     const isByStream = byStream && body.kind === "ping";
@@ -271,36 +277,36 @@ export class Membership {
       const update = decodeUpdate(bytes);
       if (update) return [update];
       counters.badNews += 1;
-      conduct.refused({ ...reporter, what: "news" }, now);
+      conduct.report({ ...reporter, what: "news" }, now);
       return [];
     });
   }
 
-  /** Processes a fact from another node, and returns whether it was new. */
-  #onFact(key: string, bytes: Uint8Array, reporter: Source, now: Instant): boolean {
+  /** Processes a record from another node, and returns whether it was new. */
+  #onRecord(key: string, bytes: Uint8Array, reporter: Source, now: Instant): boolean {
     const { conduct, counters, outbox } = this.#core;
     if (!conduct.acceptsUpdatesFrom(reporter.nodeId, now)) {
       counters.unread += 1;
       return false;
     }
-    const outcome = this.#learnFact(key, bytes);
-    if (outcome === "refused") conduct.refused({ ...reporter, what: "fact" }, now);
+    const outcome = this.#learnRecord(key, bytes);
+    if (outcome === "rejected") conduct.report({ ...reporter, what: "fact" }, now);
     if (typeof outcome === "string") return false;
     outbox.emit({ kind: "fact-learned", key, bytes, version: outcome.version });
     return true;
   }
 
-  #learnFact(key: string, bytes: Uint8Array): FactOutcome {
-    const { facts, outbox, counters } = this.#core;
-    const outcome = facts.learn(key, bytes);
-    if (outcome === "refused") counters.badFacts += 1;
+  #learnRecord(key: string, bytes: Uint8Array): RecordOutcome {
+    const { records, outbox, counters } = this.#core;
+    const outcome = records.learn(key, bytes);
+    if (outcome === "rejected") counters.badFacts += 1;
     if (typeof outcome === "string") return outcome;
-    outbox.spread(`fact ${key}`, encodeUpdate({ kind: "fact", key, bytes }));
+    outbox.spread(`record ${key}`, encodeUpdate({ kind: "cluster-record", key, bytes }));
     this.#forgetRevoked();
     return outcome;
   }
 
-  /** Removes the nodes that the facts no longer admit. */
+  /** Removes the nodes that the records no longer admit. */
   #forgetRevoked(): void {
     const { table, outbox } = this.#core;
     for (const nodeId of table.forget((known) => this.#core.isAdmitted(known))) {
@@ -330,7 +336,7 @@ export class Membership {
     const { table, outbox, config, rng, self } = this.#core;
     if (now < this.#nextRoundAt) return;
     const isRegular = now >= this.#gossipAt;
-    outbox.beginRound(isRegular ? "all" : "unsent");
+    outbox.startRound(isRegular ? "all" : "unsent");
     // Suspects were notified immediately. Remind them only in regular rounds, not for every new update.
     const accused = isRegular ? table.suspectsOf(self.identity.nodeId) : [];
     for (const { nodeId } of accused) this.#claims.notifyAccused(nodeId);

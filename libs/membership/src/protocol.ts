@@ -17,7 +17,7 @@ export interface RingKey {
 }
 
 /** A signed cluster record that every member stores, such as an admission. It is stored and forwarded unchanged. */
-export interface Fact {
+export interface ClusterRecord {
   /** For the same key, the higher version wins. */
   readonly version: number;
   readonly bytes: Uint8Array;
@@ -37,15 +37,15 @@ export interface MembershipOptions {
    */
   readonly bootCounter: number;
   readonly description: NodeDescription;
-  /** Whether this node's records admit a node. Called for every message and every claim. */
+  /** Whether this node's cluster records admit a node. Called for every message and every claim. */
   isAdmitted(nodeId: NodeId): boolean;
   /**
-   * Whether to accept facts from a sender that is not admitted, because one of them may admit it. Default:
+   * Whether to accept cluster records from a sender that is not admitted, because one of them may admit it. Default:
    * true.
    */
   believesNewcomers?(): boolean;
   /**
-   * Returns the version of a valid fact, or undefined for an invalid one. It must not throw on bad input. It
+   * Returns the version of a valid cluster record, or undefined for an invalid one. It must not throw on bad input. It
    * is called before the claims of the same message are processed, so an implementation that applies
    * admissions here lets a node join with its own admission record.
    */

@@ -53,7 +53,7 @@ describe("a cluster", function () {
       for (const number of range(2, 12)) network.feed(number, { kind: "join", seeds: [addressOf(1)] });
       network.runUntil("all nodes see each other", 15_000, () => network.allSee(range(1, 12), "alive"));
       network.run(2_000);
-      // Publish the second fact while the first is still being gossiped.
+      // Publish the second record while the first is still being gossiped.
       network.feed(1, { kind: "publish-fact", key: "first", bytes: Uint8Array.of(1) });
       network.run(50);
       network.feed(1, { kind: "publish-fact", key: "second", bytes: Uint8Array.of(1) });
@@ -145,7 +145,7 @@ describe("a cluster", function () {
     network.runUntil("all nodes see each other again", limitMs, () => network.allSee(range(1, 6), "alive"));
     const hasBoth = ({ membership }: TestNode): boolean =>
       membership.facts().has("left") && membership.facts().has("right");
-    network.runUntil("and all facts", 5_000, () => network.nodes.every(hasBoth));
+    network.runUntil("and all records", 5_000, () => network.nodes.every(hasBoth));
     network.run(20_000);
     expect(network.allSee(range(1, 6), "alive"), "and it stays so").to.equal(true);
   });
@@ -220,7 +220,7 @@ describe("a cluster", function () {
     );
   });
 
-  it("spreads small and large facts to all members, including later ones", () => {
+  it("spreads small and large records to all members, including later ones", () => {
     const network = formedCluster(8, { seed: 18, loss: 0.05 });
     network.feed(1, { kind: "publish-fact", key: "small", bytes: new Uint8Array(100).fill(1) });
     network.feed(2, { kind: "publish-fact", key: "large", bytes: new Uint8Array(5_000).fill(1) });
@@ -232,7 +232,7 @@ describe("a cluster", function () {
           .sort()
           .join(),
       );
-    network.runUntil("all nodes have the facts", 10_000, () =>
+    network.runUntil("all nodes have the records", 10_000, () =>
       versions().every((current) => current === "large 1,small 2"),
     );
     network.add(9);
@@ -244,7 +244,7 @@ describe("a cluster", function () {
     expect(learned).to.have.length(2);
   });
 
-  it("delivers a fact within seconds to a member that gossip missed", () => {
+  it("delivers a record within seconds to a member that gossip missed", () => {
     for (const seed of range(1, 5)) {
       const network = formedCluster(8, { seed });
       network.run(3_000);
@@ -254,15 +254,15 @@ describe("a cluster", function () {
       network.run(2_000);
       network.heal();
       const { membership } = network.node(8);
-      network.runUntil("it has the fact", 3_000, () => membership.facts().has("missed"));
+      network.runUntil("it has the record", 3_000, () => membership.facts().has("missed"));
     }
   });
 
-  it("stops comparing state with members whose facts it rejects", () => {
+  it("stops comparing state with members whose records it rejects", () => {
     const network = formedCluster(4, { seed: 23 });
     const { effects } = network.add(5, { verifyFact: () => undefined });
     network.feed(5, { kind: "join", seeds: [addressOf(1)] });
-    network.feed(1, { kind: "publish-fact", key: "refused", bytes: Uint8Array.of(1) });
+    network.feed(1, { kind: "publish-fact", key: "rejected", bytes: Uint8Array.of(1) });
     network.run(20_000);
     effects.length = 0;
     network.run(100_000);

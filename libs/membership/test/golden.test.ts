@@ -30,7 +30,7 @@ const messages: { name: string; message: Message; to: typeof two | undefined }[]
         encodeUpdate({ kind: "alive", record, address: "[fe80::1]:8686" }),
         encodeUpdate({ kind: "left", record: signLeft(one, incarnation).bytes }),
         encodeUpdate({ kind: "suspect", nodeId: two.nodeId, incarnation, accuser: one.nodeId }),
-        encodeUpdate({ kind: "fact", key: "admission", bytes: new Uint8Array([1, 2, 3]) }),
+        encodeUpdate({ kind: "cluster-record", key: "admission", bytes: new Uint8Array([1, 2, 3]) }),
       ],
     },
     to: two,
@@ -41,7 +41,7 @@ const messages: { name: string; message: Message; to: typeof two | undefined }[]
       body: {
         kind: "sync-offer",
         members: [{ nodeId: one.nodeId, incarnation, status: "alive" }],
-        facts: [{ key: "admission", version: 1, hash: new Uint8Array(8) }],
+        records: [{ key: "admission", version: 1, hash: new Uint8Array(8) }],
       },
       updates: [],
     },
@@ -49,7 +49,7 @@ const messages: { name: string; message: Message; to: typeof two | undefined }[]
   },
   {
     name: "newcomer",
-    message: { body: { kind: "sync-offer", members: [], facts: [], isNewcomer: true }, updates: [] },
+    message: { body: { kind: "sync-offer", members: [], records: [], isNewcomer: true }, updates: [] },
     to: undefined,
   },
   {

@@ -76,8 +76,8 @@ describe("a node that receives untrusted input", () => {
     const nodeId = nodeIdOf(publicKey);
     const identity = { ...identityNumber(2), publicKey, nodeId };
     const sealing = new Sealing({ identity, clusterId: CLUSTER_ID, ringKeys: [RING_KEY], bootCounter: 9 });
-    const facts = [{ key: "unknown", version: 1, hash: new Uint8Array(8) }];
-    const plain = encodeMessage({ body: { kind: "sync-offer", members: [], facts }, updates: [] });
+    const records = [{ key: "unknown", version: 1, hash: new Uint8Array(8) }];
+    const plain = encodeMessage({ body: { kind: "sync-offer", members: [], records }, updates: [] });
     const header = sealing.seal(plain, undefined).subarray(0, HEADER_BYTES);
     const signature = concatBytes(publicKey, new Uint8Array(32));
     const key = deriveKey(RING_KEY.key, utf8(CLUSTER_ID), `cluster-os/membership/v1/${nodeId}`);
@@ -265,8 +265,8 @@ describe("a node that is not admitted", () => {
     expect(network.node(1).membership.counters().unadmitted).to.be.greaterThan(1);
   });
 
-  /** Admits nodes by the stored facts, whose keys are "admission" and a node ID. */
-  function byFacts(initialMembers: readonly number[]) {
+  /** Admits nodes by the stored records, whose keys are "admission" and a node ID. */
+  function byRecords(initialMembers: readonly number[]) {
     const list = new Set(initialMembers.map(idOf));
     return {
       isAdmitted: (nodeId: NodeId) => list.has(nodeId),
@@ -281,36 +281,36 @@ describe("a node that is not admitted", () => {
 
   const admission = { key: `admission ${idOf(STRANGER)}`, bytes: new Uint8Array([1]) };
 
-  it("is admitted by a fact that it sends", () => {
+  it("is admitted by a record that it sends", () => {
     const network = new MiniNetwork({ seed: 12 });
-    for (const number of [1, 2]) network.add(number, byFacts([1, 2]));
+    for (const number of [1, 2]) network.add(number, byRecords([1, 2]));
     network.feed(2, { kind: "join", seeds: [addressOf(1)] });
-    network.add(STRANGER, byFacts([1, 2]));
+    network.add(STRANGER, byRecords([1, 2]));
     network.feed(STRANGER, { kind: "publish-fact", ...admission });
     network.feed(STRANGER, { kind: "join", seeds: [addressOf(2)] });
     network.runUntil("all nodes see each other", 2_000, () => network.allSee([1, 2, STRANGER], "alive"));
   });
 
-  it("is not admitted by its own fact if facts from non-members are not accepted", () => {
+  it("is not admitted by its own record if records from non-members are not accepted", () => {
     const network = new MiniNetwork({ seed: 12 });
-    const strict = { ...byFacts([1, 2]), believesNewcomers: () => false };
+    const strict = { ...byRecords([1, 2]), believesNewcomers: () => false };
     for (const number of [1, 2]) network.add(number, strict);
     network.feed(2, { kind: "join", seeds: [addressOf(1)] });
-    network.add(STRANGER, byFacts([1, 2]));
+    network.add(STRANGER, byRecords([1, 2]));
     network.feed(STRANGER, { kind: "publish-fact", ...admission });
     network.feed(STRANGER, { kind: "join", seeds: [addressOf(2)] });
     network.run(10_000);
     for (const number of [1, 2]) expect(statusOn(network, number, STRANGER)).to.equal(undefined);
-    // The same fact is accepted from a member.
+    // The same record is accepted from a member.
     network.feed(1, { kind: "publish-fact", ...admission });
     network.runUntil("all nodes see each other", 20_000, () => network.allSee([1, 2, STRANGER], "alive"));
   });
 
   it("becomes known to all even if its statement arrives before its admission", () => {
     const network = new MiniNetwork({ seed: 13, loss: 0.1 });
-    for (const number of range(1, 6)) network.add(number, byFacts(range(1, 6)));
+    for (const number of range(1, 6)) network.add(number, byRecords(range(1, 6)));
     for (const number of range(2, 6)) network.feed(number, { kind: "join", seeds: [addressOf(1)] });
-    network.add(STRANGER, byFacts([...range(1, 6), STRANGER]));
+    network.add(STRANGER, byRecords([...range(1, 6), STRANGER]));
     network.feed(STRANGER, { kind: "join", seeds: [addressOf(2)] });
     network.run(300);
     network.feed(1, { kind: "publish-fact", ...admission });
@@ -321,7 +321,7 @@ describe("a node that is not admitted", () => {
 
   it("disappears on all nodes when it is revoked", () => {
     const network = new MiniNetwork({ seed: 14 });
-    for (const number of range(1, 4)) network.add(number, byFacts(range(1, 4)));
+    for (const number of range(1, 4)) network.add(number, byRecords(range(1, 4)));
     for (const number of range(2, 4)) network.feed(number, { kind: "join", seeds: [addressOf(1)] });
     network.runUntil("all nodes see each other", 5_000, () => network.allSee(range(1, 4), "alive"));
     const revocation = { key: `admission ${idOf(4)}`, bytes: new Uint8Array([2]) };

@@ -59,7 +59,7 @@ describe("Lifeguard", () => {
     network.run(5_000);
     network.partition();
     injectUpdate(network, 1, 3, suspicionOf(2, 3));
-    network.feed(1, { kind: "publish-fact", key: "news", bytes: new Uint8Array([1]) });
+    network.feed(1, { kind: "publish-fact", key: "update", bytes: new Uint8Array([1]) });
     const pings = sentMessages(network, 3_000).filter(({ to, body }) => to === 2 && body.kind === "ping");
     expect(pings).to.not.have.length(0);
     for (const { updates } of pings) {

@@ -79,7 +79,7 @@ interface Delivery {
   readonly byStream: true | undefined;
 }
 
-/** A network with loss and delay, in virtual time. A fact's version is its first byte. */
+/** A network with loss and delay, in virtual time. A record's version is its first byte. */
 export class MiniNetwork {
   now: Instant = 1_000;
   sentBytes = 0;

@@ -71,11 +71,11 @@ describe("a member that sends invalid data", () => {
     expect(network.node(1).membership.counters().badNews, "processed again").to.equal(badNews + 1);
   });
 
-  it("is reported once and rate-limited for invalid admission facts", () => {
+  it("is reported once and rate-limited for invalid admission records", () => {
     const network = formedCluster(3, { seed: 45 });
-    // An empty fact is invalid for every verifier.
+    // An empty record is invalid for every verifier.
     for (const _ of range(1, 400))
-      deliver(network, [{ kind: "fact", key: "admission 2", bytes: new Uint8Array() }]);
+      deliver(network, [{ kind: "cluster-record", key: "admission 2", bytes: new Uint8Array() }]);
     expect(reports(network)).to.deep.equal([
       { kind: "misconduct", nodeId: identityNumber(LIAR).nodeId, from: addressOf(LIAR), what: "fact" },
     ]);

@@ -4,7 +4,7 @@ import { seededRng } from "@cluster-os/std";
 import { resolveReportedAddress, compareAddresses, withoutZone } from "../src/address.ts";
 import { Awareness } from "../src/detector/awareness.ts";
 import { defaultMembershipConfig as config } from "../src/config.ts";
-import { FactStore } from "../src/gossip/facts.ts";
+import { RecordStore } from "../src/gossip/record-store.ts";
 import { ProbeOrder } from "../src/detector/probe-order.ts";
 import { Prober } from "../src/detector/prober.ts";
 import { Redialler } from "../src/sync/redialler.ts";
@@ -115,7 +115,7 @@ describe("the prober", () => {
     prober.nacked(sequence);
     expect(prober.wakeAt).to.equal(pingAt + config.probeIntervalMs);
     const kinds = prober.step(prober.wakeAt, [ids[0]!]).map(({ kind }) => kind);
-    expect(kinds).to.deep.equal(["unanswered", "ping"]);
+    expect(kinds).to.deep.equal(["no-response", "ping"]);
     expect(awareness.score, "two relays did not respond").to.equal(2);
   });
 
@@ -187,18 +187,18 @@ describe("redialling", () => {
   });
 });
 
-describe("facts", () => {
+describe("cluster records", () => {
   const verify = (_key: string, bytes: Uint8Array) => (bytes[0] === 0 ? undefined : { version: bytes[0]! });
-  const fact = (version: number, variant = 0): Uint8Array => new Uint8Array([version, variant]);
+  const record = (version: number, variant = 0): Uint8Array => new Uint8Array([version, variant]);
 
   it("replace lower versions, and are rejected if invalid", () => {
-    const store = new FactStore(verify);
-    expect(store.learn("k", fact(0))).to.equal("refused");
-    expect(store.learn("k", fact(2))).to.deep.equal({ version: 2, bytes: fact(2) });
-    expect(store.learn("k", fact(2))).to.equal("known");
-    expect(store.learn("k", fact(1))).to.equal("known");
-    expect(store.learn("k", fact(3))).to.include({ version: 3 });
-    expect(store.all.get("k")?.bytes).to.deep.equal(fact(3));
+    const store = new RecordStore(verify);
+    expect(store.learn("k", record(0))).to.equal("rejected");
+    expect(store.learn("k", record(2))).to.deep.equal({ version: 2, bytes: record(2) });
+    expect(store.learn("k", record(2))).to.equal("known");
+    expect(store.learn("k", record(1))).to.equal("known");
+    expect(store.learn("k", record(3))).to.include({ version: 3 });
+    expect(store.all.get("k")?.bytes).to.deep.equal(record(3));
   });
 
   it("converge on two nodes after one exchange", () => {
@@ -211,9 +211,9 @@ describe("facts", () => {
     );
     fc.assert(
       fc.property(received, received, (toFirst, toSecond) => {
-        const [first, second] = [new FactStore(verify), new FactStore(verify)];
-        for (const [key, version, variant] of toFirst) first.learn(key, fact(version, variant));
-        for (const [key, version, variant] of toSecond) second.learn(key, fact(version, variant));
+        const [first, second] = [new RecordStore(verify), new RecordStore(verify)];
+        for (const [key, version, variant] of toFirst) first.learn(key, record(version, variant));
+        for (const [key, version, variant] of toSecond) second.learn(key, record(version, variant));
         const { give, want } = first.compare(second.digests());
         const sent = give.map((key) => [key, first.all.get(key)!.bytes] as const);
         for (const key of want) first.learn(key, second.all.get(key)!.bytes);

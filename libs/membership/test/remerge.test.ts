@@ -56,7 +56,7 @@ describe("a partition that heals", function () {
         for (const { observer, suspectSince, at } of failureEvents(network)) {
           const what = `seed ${seed}, on ${observer} at ${at}`;
           expect(suspectSince, `${what}: failed without having been suspect`).to.not.equal(undefined);
-          expect(at - (suspectSince ?? at), `${what}: time to answer`).to.be.at.least(suspicionMs - 1);
+          expect(at - (suspectSince ?? at), `${what}: time to respond`).to.be.at.least(suspicionMs - 1);
           if (at > healedAt)
             expect(suspectSince, `${what}: suspect since the partition`).to.be.lessThan(healedAt);
         }

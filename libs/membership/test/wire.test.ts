@@ -12,10 +12,10 @@ import { CLUSTER_ID, descriptionNumber, identityNumber, RING_KEY } from "./mini-
 const nodeIds = fc.integer({ min: 1, max: 5 }).map((number) => identityNumber(number).nodeId);
 const incarnations = fc.integer({ min: 0, max: 2 ** 52 + 2 ** 20 });
 const byteStrings = fc.uint8Array({ maxLength: 50 }).map((bytes) => new Uint8Array(bytes));
-const factKeys = fc.string({ minLength: 1, maxLength: 30 });
+const recordKeys = fc.string({ minLength: 1, maxLength: 30 });
 
 const updateOfAnyKind: fc.Arbitrary<Update> = fc.oneof(
-  fc.record({ kind: fc.constant("fact" as const), key: factKeys, bytes: byteStrings }),
+  fc.record({ kind: fc.constant("cluster-record" as const), key: recordKeys, bytes: byteStrings }),
   fc.record({
     kind: fc.constant("alive" as const),
     record: byteStrings,
@@ -54,19 +54,19 @@ const bodyOfAnyKind: fc.Arbitrary<Body> = fc.oneof(
           status: fc.constantFrom("alive" as const, "failed" as const, "left" as const),
         }),
       ),
-      facts: fc.array(fc.record({ key: factKeys, version: incarnations, hash: byteStrings })),
+      records: fc.array(fc.record({ key: recordKeys, version: incarnations, hash: byteStrings })),
       isNewcomer: fc.constant(true as const),
     },
-    { requiredKeys: ["kind", "members", "facts"] },
+    { requiredKeys: ["kind", "members", "records"] },
   ),
   fc.record(
     {
       kind: fc.constant("sync-data" as const),
       members: fc.array(nodeIds),
-      facts: fc.array(factKeys),
+      records: fc.array(recordKeys),
       isIntroduction: fc.constant(true as const),
     },
-    { requiredKeys: ["kind", "members", "facts"] },
+    { requiredKeys: ["kind", "members", "records"] },
   ),
   fc.record({ kind: fc.constant("user" as const), topic: fc.string({ maxLength: 50 }), body: byteStrings }),
 );
@@ -104,7 +104,7 @@ describe("the wire format", () => {
       "text",
     ];
     for (const value of wrong) expect(decodeUpdate(encodeCbor(value))).to.equal(undefined);
-    for (const value of [[[99], []], [[0, -1], []], [[0, 1]], [[0, 1], ["news"]]]) {
+    for (const value of [[[99], []], [[0, -1], []], [[0, 1]], [[0, 1], ["text"]]]) {
       expect(decodeMessage(encodeCbor(value))).to.equal(undefined);
     }
   });
@@ -188,7 +188,7 @@ describe("encryption", () => {
       new Sealing({ ...options, identity: identityNumber(2), clusterId: "f".repeat(32) }),
     ],
     [
-      "another cluster whose ID begins like this one's",
+      "another cluster whose ID starts like this one's",
       "unopened",
       new Sealing({ ...options, identity: identityNumber(2), clusterId: CLUSTER_ID.slice(0, 30) + "00" }),
     ],

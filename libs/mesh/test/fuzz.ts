@@ -20,13 +20,13 @@ const EMPTY_MESH: DesiredMesh = {
 
 export interface FuzzCount {
   readonly read: number;
-  readonly refused: number;
+  readonly rejected: number;
 }
 
 /** Parses `count` corrupted responses. Throws, and quotes the input, if one is neither parsed nor rejected cleanly. */
 export function fuzzResponses(count: number, seed: number): FuzzCount {
   const rng = seededRng(seed);
-  const counts = { read: 0, refused: 0 };
+  const counts = { read: 0, rejected: 0 };
   for (let run = 0; run < count; run += 1) {
     const response = corrupt(randomResponse(rng), rng);
     try {
@@ -37,7 +37,7 @@ export function fuzzResponses(count: number, seed: number): FuzzCount {
       const isExpected = error instanceof WireGuardError && !error.message.includes(SECRET);
       if (!isExpected)
         throw new Error(`run ${run} of seed ${seed}: ${JSON.stringify(response)}`, { cause: error });
-      counts.refused += 1;
+      counts.rejected += 1;
     }
   }
   return counts;

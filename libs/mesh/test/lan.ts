@@ -36,7 +36,7 @@ export async function buildWireGuardGo(): Promise<string> {
   return binary;
 }
 
-export interface LanMachine {
+export interface LanHost {
   readonly namespace: string;
   /** The name of its WireGuard interface. It is unique, because all sockets share one directory. */
   readonly device: string;
@@ -48,7 +48,7 @@ let lanCount = 0;
 
 /** An isolated LAN of test hosts, each a network namespace with a wireguard-go. Disposing it removes them all. */
 export class Lan implements AsyncDisposable {
-  readonly machines: LanMachine[] = [];
+  readonly machines: LanHost[] = [];
   readonly #binary: string;
   readonly #id = `${process.pid}-${(lanCount += 1)}`;
   readonly #namespaces: string[] = [];
@@ -92,7 +92,7 @@ export class Lan implements AsyncDisposable {
     await rm(join(SOCKET_DIRECTORY, `${device}.sock`), { force: true });
   }
 
-  async startDaemon({ namespace, device }: Pick<LanMachine, "namespace" | "device">): Promise<void> {
+  async startDaemon({ namespace, device }: Pick<LanHost, "namespace" | "device">): Promise<void> {
     const env = { ...process.env, WG_PROCESS_FOREGROUND: "1" };
     const daemon = spawn("ip", ["netns", "exec", namespace, this.#binary, device], { env, stdio: "ignore" });
     this.#daemons.set(device, daemon);
@@ -100,7 +100,7 @@ export class Lan implements AsyncDisposable {
     await waitFor(() => access(socket).then(() => true), { what: socket, timeoutMs: 60_000 });
   }
 
-  async #createHost(number: number, switchNamespace: string): Promise<LanMachine> {
+  async #createHost(number: number, switchNamespace: string): Promise<LanHost> {
     const namespace = await this.#namespace(`m${number}`);
     const peer = ["peer", "name", "eth0", "netns", namespace];
     await ip("-n", switchNamespace, "link", "add", `v${number}`, "type", "veth", ...peer);
@@ -163,4 +163,6 @@ export {
   SOCKET_DIRECTORY as SOCKET_FOLDER,
   /** @deprecated Use `reasonToSkip`. */
   reasonToSkip as whyNotHere,
+  /** @deprecated Use `LanHost`. */
+  type LanHost as LanMachine,
 };

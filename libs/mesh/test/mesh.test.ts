@@ -13,7 +13,7 @@ import {
 } from "../src/index.ts";
 import { IpLink, LinkError, UserspaceWireGuard } from "../src/drivers/index.ts";
 import { publicKeyOf, testKey } from "./keys.ts";
-import { buildWireGuardGo, ip, Lan, SOCKET_DIRECTORY, reasonToSkip, type LanMachine } from "./lan.ts";
+import { buildWireGuardGo, ip, Lan, SOCKET_DIRECTORY, reasonToSkip, type LanHost } from "./lan.ts";
 
 const addressPlan = chooseAddressPlan([]);
 const device = new UserspaceWireGuard({ socketFolder: SOCKET_DIRECTORY, publicKeyOf });
@@ -21,7 +21,7 @@ const PORT = 51820;
 
 /** One node's part of the mesh, reconciled as bootstrap does it. */
 class Node {
-  readonly host: LanMachine;
+  readonly host: LanHost;
   readonly index: number;
   readonly link: IpLink;
   privateKey: Uint8Array;
@@ -30,7 +30,7 @@ class Node {
   nextKey: Uint8Array | undefined;
   #previous: DesiredMesh | undefined;
 
-  constructor(host: LanMachine, index: number) {
+  constructor(host: LanHost, index: number) {
     this.host = host;
     this.index = index;
     this.link = new IpLink({ namespace: host.namespace });

@@ -60,7 +60,7 @@ const CASES: readonly {
   {
     what: "a bridge with only containers and VMs",
     names: ["br0", "br-0123456789ab", "lxdbr0", "guests", "cni0"],
-    bridge: bridge(guest("veth0a1b2c"), guest("vnet3"), { name: "machine7", isTap: true }),
+    bridge: bridge(guest("veth0a1b2c"), guest("vnet3"), { name: "myguest7", isTap: true }),
     scope: "inside",
   },
   {
@@ -94,8 +94,8 @@ describe("interfaces in /sys and /proc", () => {
     await link("eth0", "brport/state");
     await link("br-lan", "bridge/stp_state", "brif/eth0");
     await link("veth1", "brport/state");
-    await link("machine7", "brport/state", "tun_flags");
-    await link("br-guests", "bridge/stp_state", "brif/veth1", "brif/machine7");
+    await link("myguest7", "brport/state", "tun_flags");
+    await link("br-guests", "bridge/stp_state", "brif/veth1", "brif/myguest7");
     await link("veth2", "brport/state");
     await link("br-four", "bridge/stp_state", "brif/veth2");
     await link("br-six", "bridge/stp_state", "brif/veth3");

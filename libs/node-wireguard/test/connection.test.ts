@@ -61,7 +61,7 @@ describe("kernel errors", () => {
       const device = new KernelWireGuard(kernel);
       expect(await messageOf(device.configure("cos0", { peers }))).to.include(expected);
       expect(await messageOf(device.get("cos0"))).to.include(expected);
-      expect(kernel.openCount, "sockets are closed after a refusal too").to.equal(0);
+      expect(kernel.openCount, "sockets are closed after a rejected request too").to.equal(0);
     });
   }
 

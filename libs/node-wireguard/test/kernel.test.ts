@@ -7,8 +7,8 @@ import { kernelHasWireGuard } from "../src/index.ts";
 import { bundleContract } from "./guest/bundle.ts";
 
 async function skipReason(): Promise<string | undefined> {
-  if (process.geteuid?.() !== 0) return "it makes a network namespace: run it as root";
-  return (await kernelHasWireGuard()) ? undefined : "this machine's kernel has no WireGuard";
+  if (process.geteuid?.() !== 0) return "it creates a network namespace: run it as root";
+  return (await kernelHasWireGuard()) ? undefined : "this host's kernel has no WireGuard";
 }
 
 const obstacle = await skipReason();

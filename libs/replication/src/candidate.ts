@@ -32,7 +32,7 @@ export class Candidate {
   readonly #requested = new Set<ReplicaId>();
   /** Replicas that still honor another leader's hold. */
   readonly #heldByOther = new Set<ReplicaId>();
-  #stage: "promising" | "asking" | "fetching" | "restoring" | "done" = "promising";
+  #stage: "promising" | "requesting" | "fetching" | "restoring" | "done" = "promising";
   #chosen: Outcome | undefined;
   #waitingFor = "its own promise to be written to disk";
   #requestAt: Instant = Infinity;
@@ -79,14 +79,14 @@ export class Candidate {
   /** Handles this node's own promise reaching the disk. */
   promised(now: Instant): Outcome | undefined {
     if (this.#stage !== "promising") return undefined;
-    this.#stage = "asking";
+    this.#stage = "requesting";
     return this.#requestPromises(now);
   }
 
   receive(from: ReplicaId, message: Message, now: Instant): Outcome | undefined {
     if (message.kind === "blocks" && this.#stage === "fetching") this.#collector.receive(message.blocks, now);
     // Ignore promises for an earlier nomination.
-    if (message.epoch !== this.nomination.epoch || this.#stage !== "asking") return undefined;
+    if (message.epoch !== this.nomination.epoch || this.#stage !== "requesting") return undefined;
     if (message.kind === "wait") this.#wait(from, message.ms, now);
     if (message.kind !== "promise") return undefined;
     this.#heldByOther.delete(from);
@@ -133,14 +133,14 @@ export class Candidate {
       this.#restore(this.#chosen.manifest);
       return undefined;
     }
-    if (this.#stage === "asking") return this.#requestPromises(now);
+    if (this.#stage === "requesting") return this.#requestPromises(now);
     this.#requestAt = Infinity;
     return undefined;
   }
 
   /** Sends promise requests to all replicas that have not responded, including those that were already sent one. */
   #requestPromises(now: Instant): Outcome | undefined {
-    this.#stage = "asking";
+    this.#stage = "requesting";
     this.#chosen = undefined;
     this.#requestAt = now + this.#context.config.retryMs;
     this.#requested.clear();

@@ -28,20 +28,20 @@ export class Promises {
    * Evaluates the epoch of a leader or candidate, and sends the `refusal` or `wait` if it is rejected. "new" means that the
    * caller must still grant the promise.
    */
-  evaluate(from: ReplicaId, epoch: number, now: Instant): "followed" | "new" | "refused" | "pending" {
+  evaluate(from: ReplicaId, epoch: number, now: Instant): "followed" | "new" | "rejected" | "pending" {
     const { localStore, rules, hold } = this.#context;
     const { promised, leader } = localStore;
     const isPromisedToOther = epoch === promised && leader !== from;
     if (isPromisedToOther || rules.isRefused(epoch, promised)) {
       send(this.#context, from, { kind: "refusal", epoch, promised });
-      return "refused";
+      return "rejected";
     }
     if (epoch === promised) return this.#pending?.epoch === epoch ? "pending" : "followed";
     const ms = hold.waitMs(from, now);
     if (ms === 0) return "new";
     hold.contest();
     send(this.#context, from, { kind: "wait", epoch, ms });
-    return "refused";
+    return "rejected";
   }
 
   /** Grants a promise. It takes effect immediately, but is sent only once it is on disk. */

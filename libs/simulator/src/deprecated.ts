@@ -20,13 +20,13 @@ export {
   simulateFencing as runFencingHistory,
 } from "./fencing/run.ts";
 export {
-  /** @deprecated Use `MergerRunOptions`. */
-  type MergerRunOptions as MergerHistoryOptions,
-  /** @deprecated Use `MergerRunReport`. */
-  type MergerRunReport as MergerHistoryReport,
-  /** @deprecated Use `simulateMerger`. */
-  simulateMerger as runMergerHistory,
-} from "./merger/run.ts";
+  /** @deprecated Use `MergeRunOptions`. */
+  type MergeRunOptions as MergerHistoryOptions,
+  /** @deprecated Use `MergeRunReport`. */
+  type MergeRunReport as MergerHistoryReport,
+  /** @deprecated Use `simulateMerge`. */
+  simulateMerge as runMergerHistory,
+} from "./merge/run.ts";
 export {
   /** @deprecated Use `ReplicationRunOptions`. */
   type ReplicationRunOptions as ReplicationHistoryOptions,
@@ -35,3 +35,7 @@ export {
   /** @deprecated Use `simulateReplication`. */
   simulateReplication as runReplicationHistory,
 } from "./replication/run.ts";
+export {
+  /** @deprecated Use `RecordedNode`. */
+  type RecordedNode as RecordedMachine,
+} from "./control-plane/recording.ts";

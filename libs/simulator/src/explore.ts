@@ -19,7 +19,7 @@ import { simulate } from "./simulation.ts";
 
 interface Share {
   readonly seeds: readonly number[];
-  readonly machines: number;
+  readonly nodeCount: number;
   readonly focus: Focus;
   /** No run starts later than this after the job's start. */
   readonly withinMs: number;
@@ -37,11 +37,11 @@ const FOCUSES: readonly Focus[] = ["all", "genesis", "epochs"];
 if (isMainThread) await explore();
 else work(workerData as Share);
 
-function work({ seeds, machines, focus, withinMs }: Share): void {
+function work({ seeds, nodeCount, focus, withinMs }: Share): void {
   const startedAt = performance.now();
   for (const seed of seeds) {
     if (performance.now() - startedAt > withinMs) return;
-    parentPort?.postMessage(runOne(seed, machines, focus));
+    parentPort?.postMessage(runOne(seed, nodeCount, focus));
   }
 }
 
@@ -86,9 +86,7 @@ async function explore(): Promise<void> {
   };
   const seeds = Array.from({ length: count }, (_, at) => from + at);
   const shares = Array.from({ length: jobs }, (_, job) => seeds.filter((_, at) => at % jobs === job));
-  await Promise.all(
-    shares.map((share) => runShare({ seeds: share, machines: nodeCount, focus, withinMs }, take)),
-  );
+  await Promise.all(shares.map((share) => runShare({ seeds: share, nodeCount, focus, withinMs }, take)));
   if (reports.length < count) console.log(`the time was up after ${reports.length} of ${count} seeds`);
   console.log(summary(reports, nodeCount, jobs, (performance.now() - startedAt) / 1_000));
   process.exitCode = reports.length > 0 && reports.every((report) => "outcome" in report) ? 0 : 1;

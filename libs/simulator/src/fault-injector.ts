@@ -33,7 +33,7 @@ export class FaultInjector {
     this.#triggeredFaults = new Map(plan.triggeredFaults.map((triggered) => [triggered.point, triggered]));
   }
 
-  begin(): void {
+  start(): void {
     for (const fault of this.#plan.faults) {
       this.#host.disturbUntil(fault.at + fault.ms);
       this.#host.timeline.at(fault.at, () => this.#startFault(fault));

@@ -5,7 +5,7 @@
 export { simulate } from "./simulation.ts";
 export * from "./options.ts";
 export type { Focus } from "./faults.ts";
-export { simulateMerger, type MergerRunOptions, type MergerRunReport } from "./merger/run.ts";
+export { simulateMerge, type MergeRunOptions, type MergeRunReport } from "./merge/run.ts";
 export { simulateRotation, type RotationOptions, type RotationOutcome } from "./rotation.ts";
 export { GossipWorld, type GossipOptions } from "./gossip-world.ts";
 export {
@@ -15,7 +15,7 @@ export {
   type AutopilotRunReport,
   type RecordedRun,
 } from "./control-plane/run.ts";
-export type { Moment, RecordedChange, RecordedMachine } from "./control-plane/recording.ts";
+export type { Moment, RecordedChange, RecordedNode } from "./control-plane/recording.ts";
 export type { ModelRules } from "./control-plane/model.ts";
 export {
   simulateReplication,

@@ -79,7 +79,7 @@ export class RecoveryPhase {
     if (host.setting.hasBlackout) this.#scenarios.push("blackout");
   }
 
-  begin(): void {
+  start(): void {
     this.#host.timeline.after(CHECK_EVERY_MS, () => this.#check());
   }
 

@@ -77,7 +77,7 @@ export class SimulatedApp {
     if (topic !== TOPIC) return;
     const delivery = `${node.number}.${node.starts} ${Buffer.from(body).toString("latin1")}`;
     if (this.#received.has(delivery))
-      throw new InvariantViolation(`${node.number} acts twice on one message that was sent once`);
+      throw new InvariantViolation(`${node.number} handles one message twice, although it was sent once`);
     this.#received.add(delivery);
   }
 

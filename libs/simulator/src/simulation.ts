@@ -70,8 +70,8 @@ class Simulation {
     this.#effects = this.#createEffects(app);
     this.#recovery = this.#createRecovery(app, focus);
     plan.bootAt.forEach((at) => this.#boot(at));
-    this.#faults.begin();
-    this.#recovery.begin();
+    this.#faults.start();
+    this.#recovery.start();
   }
 
   run(): Outcome {

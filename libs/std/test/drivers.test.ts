@@ -63,7 +63,7 @@ describe("waitFor", () => {
   });
 
   it("names the condition on timeout, with the last error as the cause", async () => {
-    const failure = await waitFor(() => Promise.reject(new Error("refused")), {
+    const failure = await waitFor(() => Promise.reject(new Error("rejected")), {
       what: "the API",
       timeoutMs: 5,
       everyMs: 1,
@@ -71,6 +71,6 @@ describe("waitFor", () => {
       .then(() => undefined)
       .catch((error: Error) => error);
     expect(failure?.message).to.equal("timed out after 0.005 s waiting for the API");
-    expect((failure?.cause as Error).message).to.equal("refused");
+    expect((failure?.cause as Error).message).to.equal("rejected");
   });
 });

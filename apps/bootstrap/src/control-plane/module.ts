@@ -62,7 +62,7 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
       policy: () => autopilotPolicy(clusterSettings.current, timeouts),
       isZoneAware: () => clusterSettings.current.servers.zones === "Spread",
       etcdMembers: (signal) => namedMembers(probe, view, signal),
-      hold: () => view.versionHold(),
+      blocker: () => view.versionBlocker(),
       nodes: () => autopilotNodes(view),
       nodeIdOf: (name) => view.roster().find(({ nodeId }) => nodeName(nodeId) === name)?.nodeId,
       known: () => ({ epoch: view.rolesEpoch, servers: view.servers }),

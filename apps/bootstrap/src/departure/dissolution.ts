@@ -12,7 +12,7 @@ type ClusterPaths = Pick<
 >;
 
 /**
- * Archives this node's data of a dissolved cluster, so that the next cluster starts clean. The protocol state, which is needed to
+ * Archives this node's data after a cluster merge, so that the next cluster starts clean. The protocol state, which is needed to
  * decrypt the snapshots, is copied instead of moved, because it is cleared last. Safe to interrupt and repeat.
  */
 export async function archiveCluster(paths: ClusterPaths, clusterId: string): Promise<string> {

@@ -36,7 +36,7 @@ export async function handOver(
       switch (step.kind) {
         case "go":
           return;
-        case "refuse":
+        case "reject":
           throw new PeerApiError(step.status, step.reason);
         case "retire":
           retire(anyway ? "anyway" : "when-replaced");

@@ -100,13 +100,7 @@ function createDeparture(
 }
 
 /** The last step of a merge. Until it is done, a restart repeats the shutdown. */
-async function forgetCluster({
-  protocol,
-  feed,
-  settings,
-  onDissolution,
-  logger,
-}: ModuleContext): Promise<void> {
+async function forgetCluster({ protocol, feed, settings, onMerged, logger }: ModuleContext): Promise<void> {
   const { clusterId = "" } = protocol.status;
   const directory = await archiveCluster(settings, clusterId);
   await feed({ kind: "forget-cluster" });
@@ -114,5 +108,5 @@ async function forgetCluster({
     clusterId,
     setAside: directory,
   });
-  onDissolution();
+  onMerged();
 }

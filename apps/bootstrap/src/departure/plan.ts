@@ -25,7 +25,7 @@ export type DepartureStep =
   | { readonly kind: "retire" }
   | { readonly kind: "wait"; readonly reason: string }
   /** The node stays. Status 503 can be retried; 409 needs a change first. */
-  | { readonly kind: "refuse"; readonly status: 409 | 503; readonly reason: string };
+  | { readonly kind: "reject"; readonly status: 409 | 503; readonly reason: string };
 
 /** Plans the next step of a departure. A server first hands over its role to a node that autopilot chooses. */
 export function planDeparture(observed: DepartureObserved): DepartureStep {
@@ -61,5 +61,5 @@ function planServer(observed: DepartureObserved): DepartureStep {
 }
 
 function reject(status: 409 | 503, reason: string): DepartureStep {
-  return { kind: "refuse", status, reason };
+  return { kind: "reject", status, reason };
 }

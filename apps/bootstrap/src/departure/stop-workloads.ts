@@ -17,7 +17,7 @@ const RETRY_MS = 5_000;
 
 /**
  * Stops all cluster workloads on a node that was revoked, was replaced by a host with the same identity, or whose cluster was
- * dissolved. It keeps the data, because only the owner knows what is worth keeping. It retries until it succeeds, and starts over
+ * merged into another. It keeps the data, because only the owner knows what is worth keeping. It retries until it succeeds, and starts over
  * after a restart.
  */
 export async function stopWorkloads(options: StopWorkloadsOptions, signal: AbortSignal): Promise<void> {

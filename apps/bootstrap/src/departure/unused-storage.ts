@@ -7,7 +7,7 @@ import type { ModuleContext } from "../module.ts";
 const PROGRAM = "/usr/lib/cluster-os/libexec/storage-discard-unused";
 
 /**
- * Marks this node's Ceph data for erasure, if its cluster dissolved as unused and the file system has no files. It needs the mesh.
+ * Marks this node's Ceph data for erasure, if its cluster was unused when it merged and the file system has no files. It needs the mesh.
  * Any failure keeps the data.
  */
 export async function discardUnusedStorage(

@@ -123,7 +123,7 @@ export class KubernetesController {
         if (action.mayVote) await distribution.withdraw(this.#options.placement().servers, signal);
         await distribution.reset(signal);
         return this.#clear();
-      case "serve":
+      case "run":
         return this.#runJoined(stored as OperationRecord, signal);
       case "init-server":
         if (!(await this.#options.mayStart(signal, true))) return this.#setState("waiting", observed.epoch);

@@ -61,7 +61,7 @@ export type KubernetesAction =
     }
   /** Restore etcd with this node as its only member, at an administrator's request. */
   | { readonly kind: "restore"; readonly epoch: number; readonly request: RestoreRequest }
-  | { readonly kind: "serve" };
+  | { readonly kind: "run" };
 
 /** Returns the node's role after the operation has completed. */
 export function roleAfter(operation: OperationRecord["act"]): "server" | "worker" {
@@ -130,7 +130,7 @@ function planRole(observed: KubernetesObserved, record: OperationRecord): Kubern
   const wanted = observed.servers.includes(observed.self) ? "server" : "worker";
   const from = otherReadyServer(observed);
   if (roleAfter(record.act) === wanted || !observed.isEstablished || from === undefined)
-    return { kind: "serve" };
+    return { kind: "run" };
   return { kind: wanted === "server" ? "promote" : "step-down", epoch, from };
 }
 

@@ -25,7 +25,7 @@ export interface AgentCertificateOptions {
 }
 
 /**
- * Gets a client certificate for this node's node-agent. A ready server requests it from the API directly. Other nodes ask the
+ * Gets a client certificate for this node's node-agent. A ready server requests it from the API directly. Other nodes go through the
  * ready servers, which authenticate them by their signature.
  */
 export async function certificateOfAgent(

@@ -41,7 +41,7 @@ export interface VersionsObserved {
 }
 
 /** Why autopilot must wait. A running server with an incompatible version can look dead. */
-export function versionHold({ own, servers, members, diagnostics }: VersionsObserved): string | undefined {
+export function versionBlocker({ own, servers, members, diagnostics }: VersionsObserved): string | undefined {
   const unreadable = diagnostics.filter((diagnostic) => diagnostic.kind === "incompatible-version");
   const server = [...unreadable, ...distantMembers(own, members)].find(({ nodeId }) =>
     servers.includes(nodeId),

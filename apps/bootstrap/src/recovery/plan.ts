@@ -55,7 +55,7 @@ export type RecoveryPlan = {
   /** A sentence that describes etcd's state. */
   readonly state: string;
 } & (
-  | { readonly kind: "refuse"; readonly reason: string }
+  | { readonly kind: "reject"; readonly reason: string }
   | { readonly kind: "restore"; readonly source: RecoverySource }
 );
 
@@ -71,7 +71,7 @@ export function planRecovery(observed: RecoveryObserved): RecoveryPlan {
   const lost = names.filter((name) => name !== self && !healthyVoters.includes(name));
   const majority = Math.floor(names.length / 2) + 1;
   const state = describe(names.length, healthyVoters.length, majority, lost);
-  const reject = (reason: string): RecoveryPlan => ({ kind: "refuse", reason, lost, state });
+  const reject = (reason: string): RecoveryPlan => ({ kind: "reject", reason, lost, state });
   if (role !== "server")
     return reject(`this node is not a server; run the command on one of ${servers.join(", ")}`);
   if (!hasAuthorityKey)

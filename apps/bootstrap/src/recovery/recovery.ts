@@ -28,7 +28,7 @@ export class Recovery {
     const observed = await observe(source);
     const plan = planRecovery(observed);
     const { state, lost } = plan;
-    if (plan.kind === "refuse") return { state, lost: [...lost], refusal: plan.reason, isDone: false };
+    if (plan.kind === "reject") return { state, lost: [...lost], refusal: plan.reason, isDone: false };
     const { name: chosenName, takenAt: takenAtMs, holders } = plan.source;
     const chosen = { source: chosenName, takenAtMs, ...(holders && { holders: [...holders] }) };
     if (!confirmed) return { state, lost: [...lost], ...chosen, isDone: false };
@@ -38,7 +38,7 @@ export class Recovery {
       const ready = await sourceOf(plan.source);
       // Fetching a snapshot from another node takes time, in which a failed server may have returned.
       const now = planRecovery(await observe(source));
-      if (now.kind === "refuse")
+      if (now.kind === "reject")
         return { state: now.state, lost: [...now.lost], refusal: now.reason, isDone: false };
       logger.warn("recovering the control plane", { lost, source: plan.source.name });
       await restore(ready, plan.source.name).catch((cause: unknown) => {

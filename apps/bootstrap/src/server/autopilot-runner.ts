@@ -101,6 +101,6 @@ export class AutopilotRunner {
   async #onAutopilotChange(change: AutopilotChange): Promise<void> {
     // Release the lock of a withdrawn candidate, so that it does not block other promotions.
     if (change.action.kind === "withdraw") await this.#components()?.slot.release(change.action.nodeId);
-    for (const event of eventsOf(change)) await this.#components()?.events.emit(event.node, event.act);
+    for (const { node, event } of eventsOf(change)) await this.#components()?.events.emit(node, event);
   }
 }

@@ -89,14 +89,14 @@ export class ConfigurationObject {
 
   async #writeServerCounts(
     live: ClusterConfigurationObject,
-    { plan, answering }: AutopilotView,
+    { plan, healthyVoters }: AutopilotView,
   ): Promise<void> {
     const desired: ClusterConfigurationObject = {
       apiVersion: CLUSTER_CONFIGURATION_API_VERSION,
       kind: "ClusterConfiguration",
       metadata: { name: CLUSTER_CONFIGURATION_NAME },
       status: {
-        servers: { wanted: plan.wanted, answering },
+        servers: { wanted: plan.wanted, answering: healthyVoters },
         observedGeneration: live.metadata.generation ?? 0,
       },
     };

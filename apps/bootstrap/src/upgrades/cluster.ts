@@ -129,7 +129,7 @@ export class UpgradeCluster {
     return failed ? stderr.trim().split("\n").at(-1)?.slice(0, 300) || "kubectl drain failed" : undefined;
   }
 
-  /** Tells whether shared storage can do without a node. */
+  /** Returns whether shared storage can do without a node. */
   async storage(): Promise<(node: string) => StorageDecision> {
     const filesystem = await this.#filesystem();
     return (node) => mayStop(filesystem, node, this.context.clock.wallTime());

@@ -9,7 +9,7 @@ const MAX_HOLDERS = 64;
 export interface RolloutNode {
   readonly nodeId: NodeId;
   readonly name: string;
-  /** Its place in the roster. Lower indexes are upgraded first. */
+  /** Its index in the roster. Lower indexes are upgraded first. */
   readonly index: number;
   readonly role: "server" | "worker";
   /** Whether it is alive or only suspect. A suspect node continues its upgrade. */

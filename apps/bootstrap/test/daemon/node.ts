@@ -87,7 +87,7 @@ const daemon = await startDaemon({
   },
   readConfig: async () => config,
   onDeparture: () => {},
-  onDissolution: () => {},
+  onMerged: () => {},
   distribution: reported("kubernetes", new FakeKubernetes(join(root, "admin.kubeconfig")), ["repair"]),
   agent: { start: noop, stop: noop },
   steps: new Steps(systemClock),

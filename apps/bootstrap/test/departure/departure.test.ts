@@ -85,7 +85,7 @@ describe("planDeparture", () => {
     it(name, () => {
       const step = planDeparture({ ...server, ...change });
       const reason = "reason" in step ? `: ${step.reason}` : "";
-      expect(`${step.kind === "refuse" ? step.status : step.kind}${reason}`).to.equal(expected);
+      expect(`${step.kind === "reject" ? step.status : step.kind}${reason}`).to.equal(expected);
     });
   }
 });

@@ -63,7 +63,7 @@ const table: { name: string; observed: Partial<KubernetesObserved>; expected: Pa
     {
       name: "a completed operation leads to normal service, also after a restart",
       observed: { record: { act: "join-worker", epoch: 2, rolesEpoch: 0, isComplete: true }, epoch: 2 },
-      expected: { kind: "serve" },
+      expected: { kind: "run" },
     },
     {
       name: "an operation from an older bootstrap epoch is reset even if it completed",
@@ -92,7 +92,7 @@ const table: { name: string; observed: Partial<KubernetesObserved>; expected: Pa
     {
       name: "an elected worker keeps running while no server is ready",
       observed: { ...settled, record: completed("join-worker") },
-      expected: { kind: "serve" },
+      expected: { kind: "run" },
     },
     {
       name: "a server that is no longer elected steps down",
@@ -102,12 +102,12 @@ const table: { name: string; observed: Partial<KubernetesObserved>; expected: Pa
     {
       name: "it keeps running while no other server responds",
       observed: { ...settled, servers: [b, c, d], record: completed("promote"), readyServers: [a] },
-      expected: { kind: "serve" },
+      expected: { kind: "run" },
     },
     {
       name: "a demoted server runs as a worker",
       observed: { ...settled, servers: [b, c, d], record: completed("demote"), readyServers: [b] },
-      expected: { kind: "serve" },
+      expected: { kind: "run" },
     },
     {
       name: "a server that archived its state is a worker, and can be promoted again",

@@ -35,7 +35,7 @@ describe("a kubelet whose certificate has expired", () => {
       placement: () => ({}) as NodePlacement,
       readyServer: () => helper,
       requestCredentials: async (from) => {
-        calls.push(`asked ${from}`);
+        calls.push(`requested from ${from}`);
         return granted;
       },
       isClockRight: () => Promise.resolve(isClockRight),
@@ -54,7 +54,7 @@ describe("a kubelet whose certificate has expired", () => {
   };
 
   it("gets join credentials from a server, and they are removed once it has a new certificate", async () => {
-    expect(await after(0)).to.deep.equal(["asked ed25519:a", "readmitted by another"]);
+    expect(await after(0)).to.deep.equal(["requested from ed25519:a", "readmitted by another"]);
     expect(await after(5_000)).to.deep.equal([]);
     access = "granted";
     expect(await after(5_000)).to.deep.equal(["tidied up", "kubelet has another certificate"]);
@@ -70,7 +70,7 @@ describe("a kubelet whose certificate has expired", () => {
     helper = undefined;
     expect(await after(0)).to.deep.equal([]);
     [helper, granted] = ["ed25519:b" as NodeId, undefined];
-    expect(await after(5_000)).to.deep.equal(["asked ed25519:b"]);
+    expect(await after(5_000)).to.deep.equal(["requested from ed25519:b"]);
     granted = CREDENTIALS;
     expect(await after(5_000)).to.include("readmitted by another");
   });

@@ -165,7 +165,7 @@ class Fixture {
       record: {
         read: () => record.read(),
         write: (operation: OperationRecord) =>
-          this.#do(`record ${operation.act} ${operation.isComplete ? "done" : "begun"}`, () => {}).finally(
+          this.#do(`record ${operation.act} ${operation.isComplete ? "done" : "started"}`, () => {}).finally(
             () => record.write(operation),
           ),
         remove: () => record.remove(),
@@ -234,19 +234,19 @@ describe("a change of role", () => {
   });
 
   const changes = [
-    { name: "a worker is promoted", from: "join-worker", isElected: true, acts: ["promote"] },
-    { name: "a server is demoted", from: "promote", isElected: false, acts: ["demote", "set-aside"] },
+    { name: "a worker is promoted", from: "join-worker", isElected: true, operations: ["promote"] },
+    { name: "a server is demoted", from: "promote", isElected: false, operations: ["demote", "set-aside"] },
   ] as const;
 
-  for (const { name, from, isElected, acts } of changes) {
+  for (const { name, from, isElected, operations } of changes) {
     it(`${name}, and a restarted daemon changes nothing`, async () => {
       const fixture = new Fixture(join(directory, "act.json"));
       await fixture.startFrom(from);
       fixture.isElected = isElected;
       await fixture.run();
       expectDone(fixture, isElected);
-      expect((await fixture.record)?.act).to.be.oneOf(acts);
-      expect(fixture.calls[fixture.calls.indexOf(`record ${acts[0]} done`) - 1]).to.equal("flush");
+      expect((await fixture.record)?.act).to.be.oneOf(operations);
+      expect(fixture.calls[fixture.calls.indexOf(`record ${operations[0]} done`) - 1]).to.equal("flush");
       fixture.calls = [];
       await fixture.run();
       expect(fixture.calls).to.deep.equal(["resume"]);

@@ -8,7 +8,7 @@ import { Nftables } from "@cluster-os/firewall/drivers";
 import { agreementKeyFromPrivate, type AgreementKey } from "@cluster-os/identity";
 import { desiredMesh, planDevice, planLink } from "@cluster-os/mesh";
 import { IpLink, UserspaceWireGuard } from "@cluster-os/mesh/drivers";
-import { ip, SOCKET_DIRECTORY, type LanMachine } from "@cluster-os/mesh/testing";
+import { ip, SOCKET_DIRECTORY, type LanHost } from "@cluster-os/mesh/testing";
 import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { planTranslation } from "../../src/lan/plan.ts";
@@ -33,13 +33,13 @@ export interface Call {
 
 /** A network namespace with the real mesh, the real firewall and servers on {@link PORTS}. */
 export class Node {
-  readonly host: LanMachine;
+  readonly host: LanHost;
   readonly index: number;
   readonly address: string;
   readonly key: AgreementKey;
   readonly table: LanTable;
 
-  constructor(host: LanMachine, index: number) {
+  constructor(host: LanHost, index: number) {
     this.host = host;
     this.index = index;
     this.address = `192.0.2.${index}`;

@@ -71,11 +71,11 @@ describe("the mesh interface", () => {
       },
       logger: silentLogger,
     };
-    return { options, acts: actions };
+    return { options, actions };
   }
 
   it("is created in the kernel, once", async () => {
-    const { options, acts: actions } = fakeHost({ hasWireGuard: true });
+    const { options, actions } = fakeHost({ hasWireGuard: true });
     const mesh = await openMeshInterface(options);
     expect(mesh).to.include({ implementation: "kernel", device: options.kernel });
     await mesh.ensure(signal);
@@ -88,7 +88,7 @@ describe("the mesh interface", () => {
   });
 
   it("runs in userspace, and stays there when the kernel gains WireGuard", async () => {
-    const { options, acts: actions } = fakeHost({ hasWireGuard: false });
+    const { options, actions } = fakeHost({ hasWireGuard: false });
     const mesh = await openMeshInterface(options);
     expect(mesh).to.include({ implementation: "userspace", device: options.userspace });
     await mesh.ensure(signal);

@@ -6,7 +6,7 @@ import {
   Lan,
   SOCKET_DIRECTORY,
   reasonToSkip,
-  type LanMachine,
+  type LanHost,
 } from "@cluster-os/mesh/testing";
 import { silentLogger } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
@@ -23,7 +23,7 @@ const PORT = 51820;
 
 /** A node with `eth0` and `wlan0` on the same bridge, as behind a home router. */
 class Node {
-  readonly host: LanMachine;
+  readonly host: LanHost;
   readonly number: number;
   readonly key;
   readonly address: string;
@@ -33,7 +33,7 @@ class Node {
   /** An older version announces no links and chooses no paths. */
   isOld = false;
 
-  constructor(host: LanMachine, number: number) {
+  constructor(host: LanHost, number: number) {
     this.host = host;
     this.number = number;
     this.key = agreementKeyFromPrivate(new Uint8Array(32).fill(0x40 + number));

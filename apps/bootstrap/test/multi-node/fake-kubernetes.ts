@@ -23,7 +23,7 @@ const TOKEN = "abcdef.0123456789abcdef";
 
 /**
  * A fake Kubernetes distribution. Joins complete immediately, and the only server runs a fake API server in its own process.
- * Twenty such nodes fit on a host that is too small for one kubelet, and nothing that is omitted takes part in a revocation.
+ * Twenty such nodes fit on a host that is too small for one kubelet, and nothing that is omitted is involved in a revocation.
  */
 export class FakeKubernetes implements Distribution {
   readonly name = "kubeadm";

@@ -106,7 +106,7 @@ async function start() {
     },
     readConfig: () => Promise.resolve(config),
     onDeparture: () => {},
-    onDissolution: () => process.exit(0),
+    onMerged: () => process.exit(0),
     distribution: new FakeKubernetes(join(directory, "admin.kubeconfig")),
     agent: { start: noop, stop: noop },
     steps: new Steps(systemClock),

@@ -37,7 +37,7 @@ class Fixture {
   readonly zones = new Map<string, string>();
   readonly workersOnly = new Set<string>();
   heedsZones = true;
-  hold: string | undefined;
+  blocker: string | undefined;
   signed: number[] = [];
   removed: string[] = [];
   reported: AutopilotChange[] = [];
@@ -54,7 +54,7 @@ class Fixture {
     this.autopilot = new Autopilot({
       timeouts,
       policy: () => ({ ...DEFAULT_AUTOPILOT_POLICY, graceMs: 20_000 }),
-      hold: () => this.hold,
+      blocker: () => this.blocker,
       isZoneAware: () => this.heedsZones,
       etcdMembers: () => Promise.resolve(this.#members()),
       nodes: () =>
@@ -353,19 +353,19 @@ describe("autopilot's entries in the audit log", () => {
 describe("autopilot's events", () => {
   it("are recorded on each node that an action affects", () => {
     const action = { kind: "replace", lost: c, nodeId: d } as const;
-    const events = eventsOf({ action, reason: "it is lost", epoch: 3 });
-    expect(events.map(({ node, act }) => describeNodeEvent(node, act))).to.deep.equal([
+    const events = eventsOf({ action, reason: "it has failed", epoch: 3 });
+    expect(events.map(({ node, event }) => describeNodeEvent(node, event))).to.deep.equal([
       {
         type: "Warning",
         reason: "ServerLost",
         action: "ChangeRole",
-        note: `${nodeName(c)} is no longer a server: it is lost (roles epoch 3)`,
+        note: `${nodeName(c)} is no longer a server: it has failed (roles epoch 3)`,
       },
       {
         type: "Normal",
         reason: "ServerChosen",
         action: "ChangeRole",
-        note: `${nodeName(d)} will be promoted to a server: it is lost (roles epoch 3)`,
+        note: `${nodeName(d)} will be promoted to a server: it has failed (roles epoch 3)`,
       },
     ]);
   });
@@ -374,12 +374,12 @@ describe("autopilot's events", () => {
 describe("autopilot with mixed versions", () => {
   it("replaces an unresponsive server only once it no longer runs an incompatible version", async () => {
     const fixture = new Fixture();
-    fixture.hold = "incompatible version";
+    fixture.blocker = "incompatible version";
     fixture.unresponsive.add(c);
     await fixture.run(600);
     expect(fixture.roles.servers).to.deep.equal([a, b, c]);
-    expect(fixture.autopilot.view?.plan.reason).to.contain(fixture.hold);
-    fixture.hold = undefined;
+    expect(fixture.autopilot.view?.plan.reason).to.contain(fixture.blocker);
+    fixture.blocker = undefined;
     await fixture.run(60);
     expect(fixture.roles.servers).to.deep.equal([a, b, d]);
   });

@@ -20,7 +20,7 @@ const plan = {
   wanted: 3,
   isSettled: true,
 } as const;
-const autopilot = { epoch: 0, servers: [], plan, answering: 3, isLeader: true, pause: undefined, at: 0 };
+const autopilot = { epoch: 0, servers: [], plan, healthyVoters: 3, isLeader: true, pause: undefined, at: 0 };
 
 /** The servers have only the RBAC permissions that a cluster grants them. */
 describe("two servers and the ClusterConfiguration on a real API server", function () {

@@ -23,7 +23,7 @@ class SimulatedCluster implements AsyncDisposable {
   needsApproval = false;
   discovered: OtherCluster[] = [];
   published: ClusterReportPayload | undefined;
-  dissolvedInto: string | undefined;
+  mergedInto: string | undefined;
   wasUnused: boolean | undefined;
   /** How often the cluster's usage was checked. */
   usageChecks = 0;
@@ -50,9 +50,9 @@ class SimulatedCluster implements AsyncDisposable {
       object: new MergeStateObject(this.kube),
       others: {
         discovered: () => this.discovered,
-        announce: (standing) => Promise.resolve(void (this.published = { clusterId: this.id, ...standing })),
+        announce: (report) => Promise.resolve(void (this.published = { clusterId: this.id, ...report })),
         dissolve: async (into, wasUnused) => {
-          this.dissolvedInto = into;
+          this.mergedInto = into;
           this.wasUnused = wasUnused;
         },
       },
@@ -129,7 +129,7 @@ describe("the leaders of two clusters that discover each other", () => {
       now += 2_000;
     }
   }
-  const IN_USE = ["silent", "both-in-use"];
+  const IN_USE = ["unresponsive", "both-in-use"];
   const hasYielded = (): boolean => right.published?.decision?.kind === "yields";
 
   it("do not check usage while no other cluster is discovered", async () => {
@@ -142,12 +142,12 @@ describe("the leaders of two clusters that discover each other", () => {
     left.use = "Deployment default/web";
     await run(20, hasYielded);
     expect(await right.isFrozen()).to.equal(true);
-    expect(right.dissolvedInto).to.equal(undefined);
+    expect(right.mergedInto).to.equal(undefined);
     await run();
-    expect([left.dissolvedInto, right.dissolvedInto]).to.deep.equal([undefined, left.id]);
+    expect([left.mergedInto, right.mergedInto]).to.deep.equal([undefined, left.id]);
     expect(right.wasUnused).to.equal(true);
-    expect(left.results).to.deep.equal(["silent", "meets", "takes-in"]);
-    expect(right.results).to.deep.equal(["silent", "yields", "dissolves"]);
+    expect(left.results).to.deep.equal(["unresponsive", "meets", "takes-in"]);
+    expect(right.results).to.deep.equal(["unresponsive", "yields", "merges"]);
   });
 
   it("keep both clusters while both are in use, and report it once; an administrator can abandon one", async () => {
@@ -158,7 +158,7 @@ describe("the leaders of two clusters that discover each other", () => {
     expect(await left.isFrozen()).to.equal(false);
     await left.abandon();
     await run();
-    expect([left.dissolvedInto, right.dissolvedInto]).to.deep.equal([right.id, undefined]);
+    expect([left.mergedInto, right.mergedInto]).to.deep.equal([right.id, undefined]);
     expect(left.wasUnused).to.equal(false);
     await left.lead().round();
     expect(left.wasUnused, "under the next leader").to.equal(false);
@@ -194,7 +194,7 @@ describe("the leaders of two clusters that discover each other", () => {
       left.discovered = [];
       await left.controller.round();
       await meetAnother(left);
-      expect(left.dissolvedInto).to.equal(undefined);
+      expect(left.mergedInto).to.equal(undefined);
     });
 
   it("discard a request to abandon the cluster that was made while no other cluster was known", async () => {
@@ -203,7 +203,7 @@ describe("the leaders of two clusters that discover each other", () => {
     await left.abandon();
     await left.controller.round();
     await meetAnother(left);
-    expect([left.dissolvedInto, await left.isAbandoned()]).to.deep.equal([undefined, false]);
+    expect([left.mergedInto, await left.isAbandoned()]).to.deep.equal([undefined, false]);
   });
 
   it("abandon a cluster only for the cluster that was known at the time of the request", async () => {
@@ -214,7 +214,7 @@ describe("the leaders of two clusters that discover each other", () => {
     await left.controller.round();
     // The right cluster is unresponsive from here on.
     await meetAnother(left);
-    expect(left.dissolvedInto).to.equal(undefined);
+    expect(left.mergedInto).to.equal(undefined);
   });
 
   it("keep both clusters if admission needs approval, and report it; an administrator can abandon one", async () => {
@@ -227,7 +227,7 @@ describe("the leaders of two clusters that discover each other", () => {
     expect(await right.isFrozen()).to.equal(false);
     await right.abandon();
     await run();
-    expect([left.dissolvedInto, right.dissolvedInto]).to.deep.equal([undefined, left.id]);
+    expect([left.mergedInto, right.mergedInto]).to.deep.equal([undefined, left.id]);
   });
 
   it("lift the freeze if the cluster came into use first, or the other cluster is gone", async () => {
@@ -235,7 +235,7 @@ describe("the leaders of two clusters that discover each other", () => {
     await run(20, hasYielded);
     right.use = "Pod default/late";
     await run();
-    expect(right.dissolvedInto).to.equal(undefined);
+    expect(right.mergedInto).to.equal(undefined);
     expect(await right.isFrozen()).to.equal(false);
     right.use = undefined;
     await run(20, hasYielded);
@@ -247,7 +247,7 @@ describe("the leaders of two clusters that discover each other", () => {
   it("take no action on a cluster that publishes no state, such as one without quorum", async () => {
     left.discovered = [{ clusterId: right.id }];
     for (let pass = 0; pass < 10; pass += 1, now += 2_000) await left.controller.round();
-    expect(left.results).to.deep.equal(["silent"]);
+    expect(left.results).to.deep.equal(["unresponsive"]);
     expect(await left.isFrozen()).to.equal(false);
   });
 
@@ -264,7 +264,7 @@ describe("the leaders of two clusters that discover each other", () => {
     });
     right.duringUsageCheck = () => Promise.resolve();
     await run();
-    expect(right.dissolvedInto).to.equal(left.id);
+    expect(right.mergedInto).to.equal(left.id);
   });
 
   it("decide nothing while the API does not respond", async () => {
@@ -278,11 +278,11 @@ describe("the leaders of two clusters that discover each other", () => {
 
   it("resume a merge that the previous leader left unfinished", async () => {
     left.use = "Deployment default/web";
-    await run(20, () => right.dissolvedInto !== undefined);
-    right.dissolvedInto = undefined;
+    await run(20, () => right.mergedInto !== undefined);
+    right.mergedInto = undefined;
     right.discovered = [];
     await right.lead().round();
-    expect(right.dissolvedInto).to.equal(left.id);
+    expect(right.mergedInto).to.equal(left.id);
   });
 
   it("do not act on an observation from before another leader's decision", async () => {
@@ -298,7 +298,7 @@ describe("the leaders of two clusters that discover each other", () => {
     };
     now += 10_000;
     await late.round();
-    expect(right.dissolvedInto).to.equal(undefined);
+    expect(right.mergedInto).to.equal(undefined);
     expect(await right.isFrozen()).to.equal(false);
   });
 
@@ -308,9 +308,9 @@ describe("the leaders of two clusters that discover each other", () => {
       { kind: "both-in-use", other, use: `Deployment default/${"x".repeat(253)}` },
       { kind: "barred", other, host: other },
       { kind: "yields", other },
-      { kind: "dissolves", other },
+      { kind: "merges", other },
       { kind: "takes-in", other },
-      { kind: "silent", other },
+      { kind: "unresponsive", other },
     ];
     for (const result of results) expect(describeMergeStatus(result).message.length).to.be.lessThan(1024);
   });

@@ -26,13 +26,13 @@ function api(hasNode: boolean) {
 
 describe("events of the servers' bootstrap", () => {
   const cases = [
-    { act: { kind: "admitted", index: 4 }, reason: "NodeAdmitted", note: /index 4/ },
-    { act: { kind: "left" }, reason: "NodeLeft", note: /keeps its index/ },
+    { event: { kind: "admitted", index: 4 }, reason: "NodeAdmitted", note: /index 4/ },
+    { event: { kind: "left" }, reason: "NodeLeft", note: /keeps its index/ },
   ] as const;
-  for (const { act, reason, note } of cases) {
+  for (const { event, reason, note } of cases) {
     it(`${reason} is recorded on the ClusterNode, by its uid`, async () => {
       const { events, created } = api(true);
-      await events.emit("n-a", act);
+      await events.emit("n-a", event);
       await Promise.resolve();
       expect(created).to.have.length(1);
       expect(created[0]).to.deep.include({

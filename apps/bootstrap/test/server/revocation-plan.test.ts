@@ -14,58 +14,64 @@ function members(...specs: readonly string[]) {
 
 describe("planRevocation", () => {
   const table = [
-    { name: "a worker", isServer: false, etcd: ["a", "b", "c"], target: "w", refusal: undefined },
-    { name: "one of three servers", isServer: true, etcd: ["a", "b", "c"], target: "c", refusal: undefined },
+    { name: "a worker", isServer: false, etcd: ["a", "b", "c"], target: "w", rejection: undefined },
+    {
+      name: "one of three servers",
+      isServer: true,
+      etcd: ["a", "b", "c"],
+      target: "c",
+      rejection: undefined,
+    },
     {
       name: "the dead one of three",
       isServer: true,
       etcd: ["a", "b", "-c"],
       target: "c",
-      refusal: undefined,
+      rejection: undefined,
     },
     {
       name: "a healthy server next to a dead one",
       isServer: true,
       etcd: ["a", "b", "-c"],
       target: "b",
-      refusal: /only 1 of 2.*Bring c back/,
+      rejection: /only 1 of 2.*Bring c back/,
     },
-    { name: "one of two", isServer: true, etcd: ["a", "b"], target: "b", refusal: undefined },
+    { name: "one of two", isServer: true, etcd: ["a", "b"], target: "b", rejection: undefined },
     {
       name: "the healthy one of two",
       isServer: true,
       etcd: ["a", "-b"],
       target: "a",
-      refusal: /only 0 of 1/,
+      rejection: /only 0 of 1/,
     },
     {
       name: "the only server",
       isServer: true,
       etcd: ["a"],
       target: "a",
-      refusal: /only server/,
+      rejection: /only server/,
     },
-    { name: "a learner", isServer: true, etcd: ["a", "+b"], target: "b", refusal: undefined },
+    { name: "a learner", isServer: true, etcd: ["a", "+b"], target: "b", rejection: undefined },
     {
       name: "a server that was already removed from etcd",
       isServer: true,
       etcd: ["a", "-b"],
       target: "c",
-      refusal: undefined,
+      rejection: undefined,
     },
     {
       name: "a healthy server while two of five are dead",
       isServer: true,
       etcd: ["a", "b", "c", "-d", "-e"],
       target: "c",
-      refusal: /only 2 of 4.*d and e/,
+      rejection: /only 2 of 4.*d and e/,
     },
   ] as const;
-  for (const { name, isServer, etcd, target, refusal } of table) {
-    it(`${name} ${refusal === undefined ? "can be revoked" : "cannot be revoked"}`, () => {
+  for (const { name, isServer, etcd, target, rejection } of table) {
+    it(`${name} ${rejection === undefined ? "can be revoked" : "cannot be revoked"}`, () => {
       const result = planRevocation({ name: target, isServer, etcdMembers: members(...etcd) });
-      if (refusal === undefined) expect(result).to.equal(undefined);
-      else expect(result).to.match(refusal);
+      if (rejection === undefined) expect(result).to.equal(undefined);
+      else expect(result).to.match(rejection);
     });
   }
 });

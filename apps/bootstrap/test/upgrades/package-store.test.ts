@@ -33,7 +33,7 @@ describe("the package of an upgrade", () => {
     stores.set(name, store);
     return store;
   };
-  const packageFile = (): string => join(directory, "given.deb");
+  const packageFile = (): string => join(directory, "source.deb");
   const failure = (work: Promise<unknown>): Promise<string> =>
     work.then(
       () => "it did not fail",

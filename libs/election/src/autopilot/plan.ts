@@ -123,8 +123,8 @@ interface Repair {
 
 function planRepair({ policy }: AutopilotObserved, repair: Repair, now: Instant): Plan {
   const { wanted, live, unhealthy, found } = repair;
-  const lost = unhealthy.filter(({ since }) => now - since >= policy.graceMs);
-  const [first] = lost;
+  const failed = unhealthy.filter(({ since }) => now - since >= policy.graceMs);
+  const [first] = failed;
   if (!first) {
     const [next] = unhealthy.toSorted((left, right) => left.since - right.since) as [AutopilotVoter];
     return nothing(
@@ -146,7 +146,7 @@ function planRepair({ policy }: AutopilotObserved, repair: Repair, now: Instant)
       found.readyAt,
     );
   // No node can join while two voters are down, because the join checks the health of the other one.
-  const isOnlyOne = lost.length === 1 && unhealthy.length === 1;
+  const isOnlyOne = failed.length === 1 && unhealthy.length === 1;
   if (isOnlyOne && largestOdd(live + found.ready.length) > live) {
     return planAction(
       { kind: "replace", lost: first.nodeId, nodeId: best },

@@ -2,7 +2,7 @@ import { equalBytes } from "@cluster-os/std";
 import { isKeylessTag, JoinKey } from "./join-key.ts";
 import type { NodeState } from "../state.ts";
 
-/** Returns the key for join requests: the configured one, or its replacement inherited from a dissolved cluster. */
+/** Returns the key for join requests: the configured one, or its replacement inherited from a former cluster. */
 export function ownJoinKey(
   configured: Uint8Array | undefined,
   { inheritedJoinKey: inherited }: Pick<NodeState, "inheritedJoinKey">,

@@ -119,15 +119,18 @@ export class JoinRequester {
   #members(now: Instant): readonly Neighbour[] {
     const { neighbours, joinKey, config, dissolutions } = this.#context;
     const wanted = wantedCluster(this.#context);
-    return neighbours.seenSince(now - MEMBER_BEACONS * config.memberBeaconMs, ({ standing, clusterId }) => {
-      if (clusterId === undefined || (wanted !== undefined && clusterId !== wanted)) return false;
-      if (dissolutions.of(clusterId)) return false;
-      return standing === "same-key" || !joinKey.isPresent;
-    });
+    return neighbours.seenSince(
+      now - MEMBER_BEACONS * config.memberBeaconMs,
+      ({ keyRelation, clusterId }) => {
+        if (clusterId === undefined || (wanted !== undefined && clusterId !== wanted)) return false;
+        if (dissolutions.of(clusterId)) return false;
+        return keyRelation === "same-key" || !joinKey.isPresent;
+      },
+    );
   }
 }
 
-/** The cluster that this node has learned of, or else the configured one unless that has been dissolved. */
+/** The cluster that this node has learned of, or else the configured one unless that has merged into another. */
 function wantedCluster({ store, requiredClusterId, dissolutions }: FormationContext): string | undefined {
   if (store.state.genesis) return clusterIdOf(store.state.genesis);
   return requiredClusterId !== undefined && !dissolutions.of(requiredClusterId)

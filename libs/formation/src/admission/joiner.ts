@@ -1,5 +1,10 @@
 import { SealError } from "@cluster-os/identity";
-import { openFounderSecrets, openGenesis, type FounderSecrets, type Genesis } from "@cluster-os/admission";
+import {
+  openInitialMemberSecrets,
+  openGenesis,
+  type InitialMemberSecrets,
+  type Genesis,
+} from "@cluster-os/admission";
 import type { Address } from "@cluster-os/membership";
 import { equalBytes, type Instant } from "@cluster-os/std";
 import { JoinRequester, mayJoin } from "./join-requester.ts";
@@ -79,7 +84,7 @@ export class Joiner {
   #learnGenesis(bytes: Uint8Array, now: Instant): void {
     const { store, identity, dissolutions } = this.#context;
     const genesis = openGenesis(bytes);
-    // A member that has missed the dissolution still announces the cluster to its initial members.
+    // A member that has missed the merge still announces the cluster to its initial members.
     if (dissolutions.of(genesis.clusterId)) return;
     if (store.state.genesis && !equalBytes(store.state.genesis, bytes)) {
       return diagnose(this.#context, { kind: "other-cluster", clusterId: genesis.clusterId }, now);
@@ -118,7 +123,7 @@ export class Joiner {
   }
 
   /**
-   * Handles the dissolution of the cluster that this node was waiting for. It was never admitted, so it has
+   * Handles a notice that the cluster that this node was waiting for has merged. The node was never admitted, so it has
    * nothing to stop.
    */
   #onDissolutionNotice(record: Uint8Array, now: Instant): void {
@@ -130,10 +135,10 @@ export class Joiner {
   }
 
   /** Decrypts this initial member's secrets. Returns undefined if its sealing key has changed. */
-  #openSecrets(genesis: Genesis, now: Instant): FounderSecrets | undefined {
+  #openSecrets(genesis: Genesis, now: Instant): InitialMemberSecrets | undefined {
     const { identity, sealing } = this.#context;
     try {
-      return openFounderSecrets(genesis, identity.nodeId, sealing);
+      return openInitialMemberSecrets(genesis, identity.nodeId, sealing);
     } catch (error) {
       if (!(error instanceof SealError)) throw error;
       diagnose(this.#context, { kind: "secrets-do-not-open" }, now);

@@ -24,7 +24,7 @@ export function signNotice(revocation: Uint8Array, identity: Identity): Uint8Arr
 }
 
 /**
- * A former member's notice to one that missed the dissolution of their cluster. It is not encrypted either,
+ * A former member's notice to one that missed the merge of their cluster. It is not encrypted either,
  * because the merge is visible in the beacons of both clusters anyway.
  */
 const DissolutionNotice = z.object({ dissolution: Bytes });

@@ -29,7 +29,7 @@ export class BeaconResponder {
     const { clusterId } = ledger.genesis;
     const others = context.peers();
     if (beacon.clusterId !== undefined && beacon.clusterId !== clusterId) {
-      if (beacon.standing !== "same-key") return;
+      if (beacon.keyRelation !== "same-key") return;
       const dissolution = ledger.dissolutions.of(beacon.clusterId);
       if (!dissolution) diagnose(context, { kind: "other-cluster", clusterId: beacon.clusterId }, now);
       if ((!dissolution && !beacon.isDirect) || !beacons.mayRespond(beacon, others.length, now)) return;
@@ -42,17 +42,18 @@ export class BeaconResponder {
       const isKnown = others.some(({ nodeId, isAlive }) => isAlive && nodeId === beacon.nodeId);
       // Any node can claim membership, and contacting it costs messages. A node that was admitted elsewhere
       // has the join key or knows this node.
-      const isLikely = ledger.roster.isAdmitted(beacon.nodeId) || beacon.standing === "same-key";
+      const isLikely = ledger.roster.isAdmitted(beacon.nodeId) || beacon.keyRelation === "same-key";
       if (!isKnown && isLikely) context.emit({ kind: "meet", nodeId: beacon.nodeId, address: from });
       return;
     }
     if (!beacons.mayRespond(beacon, others.length, now)) return;
     if (isMember) return this.notify(beacon.nodeId, from);
     const isInitialMember = ledger.roster.isFounder(beacon.nodeId) && ledger.roster.isAdmitted(beacon.nodeId);
-    if (isInitialMember && beacon.standing === "same-key") genesisBallot.announce(from, ledger.genesis.bytes);
+    if (isInitialMember && beacon.keyRelation === "same-key")
+      genesisBallot.announce(from, ledger.genesis.bytes);
     beacons.respond(from, beacon.tag);
-    // It may be waiting for a cluster that has dissolved.
-    if (beacon.standing === "same-key")
+    // It may be waiting for a cluster that has merged into another.
+    if (beacon.keyRelation === "same-key")
       for (const { bytes } of ledger.dissolutions.all) this.#sendDissolutionNotice(from, bytes);
   }
 

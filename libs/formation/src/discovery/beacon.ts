@@ -55,7 +55,7 @@ export const Beacon = z.object({
   seenCount: z.int().min(1),
   /** Sent by unicast to a configured address. The receiver must respond, because it may be the only one. */
   isDirect: z.literal(true).optional(),
-  /** The sender was in a cluster that dissolved. It may join a cluster, but never bootstraps one. */
+  /** The sender was in a cluster that merged into another. It may join a cluster, but never bootstraps one. */
   joinsOnly: z.literal(true).optional(),
   release: Release.optional(),
   /** Proves that the sender has the join key. The tag alone could be copied. */
@@ -70,7 +70,7 @@ export type JoinKeyRelation = "same-key" | "other-key" | "keyless";
 
 export interface ReceivedBeacon extends Beacon {
   readonly nodeId: NodeId;
-  readonly standing: JoinKeyRelation;
+  readonly keyRelation: JoinKeyRelation;
 }
 
 type Start = Pick<Beacon, "bootCounter" | "instance">;
@@ -104,7 +104,7 @@ const opened = new ByteMemo<ReceivedBeacon>(512);
 
 function open(bytes: Uint8Array, joinKeys: JoinKeys): ReceivedBeacon {
   const { payload, signer } = openRecord(BEACON, bytes);
-  return { ...payload, nodeId: nodeIdOf(signer), standing: keyRelationOf(payload, signer, joinKeys) };
+  return { ...payload, nodeId: nodeIdOf(signer), keyRelation: keyRelationOf(payload, signer, joinKeys) };
 }
 
 /**

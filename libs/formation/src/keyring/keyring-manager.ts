@@ -79,7 +79,7 @@ export class KeyRingManager {
 
   /** On a server: creates a key for all current members. Returns false if a rotation is already in progress. */
   rotate(now: Instant): boolean {
-    if (!this.#rotation.begin(now)) return false;
+    if (!this.#rotation.start(now)) return false;
     const living = this.#context.peers().filter(({ isAlive }) => isAlive);
     for (const peer of shuffled(this.#context.rng, living).slice(0, DIRECT_RECIPIENTS)) {
       if (peer.sealingKey) this.#sendKeys(peer.nodeId, peer.sealingKey, peer.address);

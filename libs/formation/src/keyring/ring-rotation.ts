@@ -57,7 +57,7 @@ export class RingRotation {
    * Creates a staged key and returns whether it did. It does not if a staged key already excludes all revoked
    * nodes.
    */
-  begin(now: Instant): boolean {
+  start(now: Instant): boolean {
     const { store, rng, wallTime } = this.#context;
     const seed = store.state.authoritySeed;
     this.#dueAt = undefined;

@@ -10,7 +10,7 @@ export interface KnownDissolution extends DissolutionPayload {
 /** Keeps a member that invents clusters from filling the disk. */
 const MAX_OTHERS = 16;
 
-/** The known dissolved clusters: this node's own, its former ones, and those whose members joined this cluster. */
+/** The clusters known to have merged into another: this node's own, its former ones, and those whose members joined this cluster. */
 export class DissolutionStore {
   readonly #store: NodeStore;
   readonly #known: Map<string, KnownDissolution>;

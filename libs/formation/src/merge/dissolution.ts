@@ -5,7 +5,7 @@ import { dissolutionKey, type Ledger, type Statement } from "../records/ledger.t
 import { openDissolutionNotice } from "../admission/notice.ts";
 
 /**
- * On a server: signs this cluster's dissolution once etcd has stored it. Returns undefined if it exists or
+ * On a server: signs this cluster's dissolution record once etcd has stored the decision. Returns undefined if it exists or
  * cannot be signed.
  */
 export function dissolutionOf(
@@ -14,7 +14,7 @@ export function dissolutionOf(
   { into, wasUnused }: { readonly into: string; readonly wasUnused?: boolean },
 ): Statement | undefined {
   const { authoritySeed } = store.state;
-  if (!authoritySeed || ledger.isDissolved) return undefined;
+  if (!authoritySeed || ledger.hasMerged) return undefined;
   const bytes = signDissolution(
     ledger.genesis,
     { into, ...(wasUnused && { wasUnused }) },

@@ -29,7 +29,7 @@ const MAX_REPORTS = 16;
 export class ReportExchange {
   readonly #context: FormationContext;
   readonly #ledger: Ledger;
-  readonly #reports = new Map<string, { readonly standing: ClusterReportPayload; readonly at: Instant }>();
+  readonly #reports = new Map<string, { readonly report: ClusterReportPayload; readonly at: Instant }>();
 
   constructor(context: FormationContext, ledger: Ledger) {
     this.#context = context;
@@ -40,16 +40,16 @@ export class ReportExchange {
     const fresh = now - this.#context.config.standingFreshMs;
     return [...this.#near(now).keys()].map((clusterId) => {
       const received = this.#reports.get(clusterId);
-      return { clusterId, ...(received && received.at >= fresh && { standing: received.standing }) };
+      return { clusterId, ...(received && received.at >= fresh && { standing: received.report }) };
     });
   }
 
   /** On the leading server: sends this cluster's status to the other clusters. */
-  report(standing: OwnClusterReport, now: Instant): void {
+  report(own: OwnClusterReport, now: Instant): void {
     const { store, identity, joinKeys, rng, emit } = this.#context;
     const seed = store.state.authoritySeed;
     if (!seed) return;
-    const record = signClusterReport(this.#ledger.genesis, standing, signingKeyFromSeed(seed));
+    const record = signClusterReport(this.#ledger.genesis, own, signingKeyFromSeed(seed));
     for (const members of this.#near(now).values()) {
       const { beacon, address } = members[randomInteger(rng, members.length)] as Neighbour;
       const joinKey = joinKeys.find(beacon.tag);
@@ -75,11 +75,11 @@ export class ReportExchange {
   }
 
   #note(record: Uint8Array, now: Instant): boolean {
-    const standing = openClusterReport(record);
-    const { clusterId } = standing;
+    const report = openClusterReport(record);
+    const { clusterId } = report;
     if (clusterId === this.#ledger.genesis.clusterId) return false;
     this.#reports.delete(clusterId);
-    this.#reports.set(clusterId, { standing, at: now });
+    this.#reports.set(clusterId, { report, at: now });
     const oldest = this.#reports.keys().next().value;
     if (this.#reports.size > MAX_REPORTS && oldest !== undefined) this.#reports.delete(oldest);
     return true;
@@ -90,8 +90,8 @@ export class ReportExchange {
     const { neighbours, joinKeys, config } = this.#context;
     const members = neighbours.seenSince(
       now - MEMBER_BEACONS * config.memberBeaconMs,
-      ({ standing, clusterId, tag }) => {
-        if (standing !== "same-key" || clusterId === undefined) return false;
+      ({ keyRelation, clusterId, tag }) => {
+        if (keyRelation !== "same-key" || clusterId === undefined) return false;
         const id = joinKeys.find(tag)?.id;
         return (
           clusterId !== this.#ledger.genesis.clusterId && id !== undefined && !this.#ledger.isRetired(id)

@@ -73,7 +73,7 @@ export interface NodeProtocolOptions {
   readonly rng: Rng;
   /** Returns Unix milliseconds for timestamps in records. No decision depends on it. */
   readonly wallTime: () => number;
-  /** Verifies the facts that the app publishes under its own keys, like membership's option of the same name. */
+  /** Verifies the records that the app publishes under its own keys, like membership's option of the same name. */
   readonly verifyFact?: (key: string, bytes: Uint8Array) => { readonly version: number } | undefined;
   readonly config?: Partial<FormationConfig>;
   readonly membershipConfig?: Partial<MembershipConfig>;
@@ -109,10 +109,10 @@ export type NodeProtocolInput =
   | ({ readonly kind: "join-key" } & JoinKeyDecision)
   /** On the leading server: this cluster's status, for other visible clusters with the same join key. */
   | { readonly kind: "standing"; readonly standing: OwnClusterReport }
-  /** On a server: etcd has stored that this cluster dissolved into another. */
+  /** On a server: etcd has stored that this cluster merged into another. */
   | { readonly kind: "dissolve"; readonly into: string; readonly wasUnused?: boolean }
   /**
-   * Deletes the state of a dissolved cluster, after this node has stopped all work for it. This instance does
+   * Deletes the state of a cluster that merged into another, after this node has stopped all work for it. This instance does
    * nothing afterwards. A new one that is created from the persisted state joins another cluster.
    */
   | { readonly kind: "forget-cluster" }

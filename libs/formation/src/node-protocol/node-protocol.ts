@@ -3,7 +3,7 @@ import type { NodeId } from "@cluster-os/identity";
 import {
   MEMBERSHIP_KIND,
   type Address,
-  type Fact,
+  type ClusterRecord,
   type Member,
   type Membership,
   type MembershipEffect,
@@ -37,7 +37,7 @@ import { isFormationTopic } from "../topic.ts";
 
 /**
  * One node's whole protocol before Kubernetes, without I/O: formation until it is a member, then membership,
- * linked by admission facts. `step(input, now)` returns the effects in the order in which to execute them.
+ * linked by admission records. `step(input, now)` returns the effects in the order in which to execute them.
  * Call it with `wake` after construction and at `wakeAt`.
  */
 export class NodeProtocol {
@@ -190,7 +190,7 @@ export class NodeProtocol {
     return this.#formation.otherClusters(this.#now);
   }
 
-  /** The known dissolved clusters. */
+  /** The clusters that are known to have merged into another. */
   get dissolutions(): readonly DissolutionPayload[] {
     return this.#formation.ledger?.dissolutions.all ?? [];
   }
@@ -210,8 +210,8 @@ export class NodeProtocol {
     return this.#membership?.members() ?? [];
   }
 
-  facts(): ReadonlyMap<string, Fact> {
-    return this.#membership?.facts() ?? new Map<string, Fact>();
+  facts(): ReadonlyMap<string, ClusterRecord> {
+    return this.#membership?.facts() ?? new Map<string, ClusterRecord>();
   }
 
   #take(input: NodeProtocolInput): void {
@@ -250,7 +250,7 @@ export class NodeProtocol {
   }
 
   #forgetCluster(): void {
-    if (!this.#formation.ledger?.isDissolved) return;
+    if (!this.#formation.ledger?.hasMerged) return;
     const key = this.joinKeyInForce?.key;
     this.#store.forgetCluster(key && { insteadOf: new JoinKey(this.#options.joinKey).id, key });
     this.#isForgotten = true;

@@ -37,7 +37,7 @@ export function openMembership(options: MembershipSources): Membership {
   });
 }
 
-/** Verifies a fact with the ledger. Facts that it does not know go to the app's verifier. */
+/** Verifies a record with the ledger. Records that it does not know go to the app's verifier. */
 function verifyFact(
   { node, ledger, persistBy }: MembershipSources,
   key: string,

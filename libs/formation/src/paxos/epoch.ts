@@ -17,7 +17,7 @@ import { Epoch } from "../state.ts";
  * At most one epoch is ever established:
  *
  * (1) A server that has joined epoch e votes for no later epoch, and one that has voted for a later epoch
- * does not count as having joined e. Both facts are on disk before they are reported. So a server never both
+ * does not count as having joined e. Both states are on disk before they are reported. So a server never both
  * joins e and votes for e' > e, unless it first learned that some e'' > e was decided.
  *
  * (2) e is established when a majority has joined e, and e' > e is decided when a majority has voted for it.
@@ -281,11 +281,11 @@ export class EpochBallot {
     return nodeId === this.#context.identity.nodeId;
   }
 
-  /** False for a revoked node and in a dissolved cluster, where there is nothing to initialize or join. */
+  /** False for a revoked node and after a merge into another cluster: there is nothing to initialize or join. */
   get #isServer(): boolean {
     const { nodeId } = this.#context.identity;
-    const { roster, isDissolved } = this.#ledger;
-    return this.#servers.includes(nodeId) && !isDissolved && !roster.isRevoked(nodeId);
+    const { roster, hasMerged } = this.#ledger;
+    return this.#servers.includes(nodeId) && !hasMerged && !roster.isRevoked(nodeId);
   }
 
   get #isSettled(): boolean {

@@ -10,7 +10,7 @@ import {
   type NodeId,
   type RecordType,
 } from "@cluster-os/identity";
-import { createGenesis, GENESIS_RING_KEY_ID, type Founder } from "@cluster-os/admission";
+import { createGenesis, GENESIS_RING_KEY_ID, type InitialMember } from "@cluster-os/admission";
 import { canBeServer, electServers, isOptedOut, serverPenalty, voterCount } from "@cluster-os/election";
 import { describeAddressPlan, type AddressPlan } from "@cluster-os/mesh";
 import type { Address } from "@cluster-os/membership";
@@ -113,8 +113,8 @@ export class GenesisBallot {
     if (this.#found?.at !== now || this.#found.version !== version) {
       const candidates = neighbours.seenSince(
         now - config.candidateFreshMs,
-        ({ standing, clusterId, joinsOnly }) =>
-          standing === "same-key" && clusterId === undefined && !joinsOnly,
+        ({ keyRelation, clusterId, joinsOnly }) =>
+          keyRelation === "same-key" && clusterId === undefined && !joinsOnly,
       );
       this.#found = { at: now, version, candidates };
     }
@@ -165,7 +165,7 @@ export class GenesisBallot {
     const { identity, neighbours, config, store } = this.#context;
     const isMemberNear = neighbours.seenSince(
       now - MEMBER_BEACONS * config.memberBeaconMs,
-      ({ standing, clusterId }) => standing === "same-key" && clusterId !== undefined,
+      ({ keyRelation, clusterId }) => keyRelation === "same-key" && clusterId !== undefined,
     );
     if (isMemberNear.length > 0) this.#listenUntil = now + config.silentClusterMs;
     // Members respond to beacons, so a few without a response mean that there is no cluster.
@@ -263,7 +263,7 @@ export class GenesisBallot {
     if (!this.#isComplete(this.#now)) return undefined;
     const candidates = this.candidates(this.#now);
     const self = { nodeId: identity.nodeId, wireguardKey, sealingKey: sealing.publicKey };
-    const initialMembers: Founder[] = [self, ...candidates.map(({ beacon }) => beacon)]
+    const initialMembers: InitialMember[] = [self, ...candidates.map(({ beacon }) => beacon)]
       .filter(isUsable)
       .sort((left, right) => compareText(left.nodeId, right.nodeId))
       .map(({ nodeId, wireguardKey, sealingKey }, at) => ({
@@ -288,7 +288,10 @@ export class GenesisBallot {
   }
 
   /** The best initial member comes first, and initializes Kubernetes. */
-  #chooseServers(initialMembers: readonly Founder[], candidates: readonly Neighbour[]): readonly NodeId[] {
+  #chooseServers(
+    initialMembers: readonly InitialMember[],
+    candidates: readonly Neighbour[],
+  ): readonly NodeId[] {
     const { identity, zone, serverLimits, config } = this.#context;
     const self = { nodeId: identity.nodeId, zone, serverLimits: serverLimits() };
     const nodes = new Map(

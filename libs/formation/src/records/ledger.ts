@@ -81,8 +81,8 @@ export class Ledger {
     return this.roles.current?.servers ?? this.genesis.payload.servers;
   }
 
-  /** Whether this cluster has dissolved. */
-  get isDissolved(): boolean {
+  /** Whether this cluster has merged into another. */
+  get hasMerged(): boolean {
     return this.dissolutions.of(this.genesis.clusterId) !== undefined;
   }
 
@@ -195,7 +195,7 @@ export function revocationKey(nodeId: NodeId): string {
   return `revocation/${nodeId}`;
 }
 
-/** The cluster that absorbed a dissolved one also gossips its record, to notify members that return late. */
+/** The cluster that absorbed another also gossips its dissolution record, to notify members that return late. */
 export function dissolutionKey(clusterId: string): string {
   return `dissolution/${clusterId}`;
 }

@@ -107,7 +107,7 @@ export class Lan {
   onSend: (bytes: Uint8Array, from: ProtocolNode) => void = () => {};
   /** How often another effect preceded a `persist` in a step. */
   latePersists = 0;
-  #queue: { readonly at: Instant; readonly act: () => void }[] = [];
+  #queue: { readonly at: Instant; readonly run: () => void }[] = [];
 
   constructor(expect: number) {
     this.expect = expect;
@@ -145,14 +145,14 @@ export class Lan {
       this.now = Math.max(this.now + 1, Math.min(end + 1, Math.ceil(this.#nextAt())));
       const due = this.#queue.filter(({ at }) => at <= this.now);
       this.#queue = this.#queue.filter(({ at }) => at > this.now);
-      for (const { act } of due) act();
+      for (const { run } of due) run();
       for (const node of this.nodes) if (node.protocol.wakeAt <= this.now) this.feed(node, { kind: "wake" });
     }
   }
 
   run(ms: number): void {
     const end = this.now + ms;
-    this.#queue.push({ at: end, act: () => {} });
+    this.#queue.push({ at: end, run: () => {} });
     this.runUntil(() => this.now >= end, ms);
   }
 
@@ -168,7 +168,7 @@ export class Lan {
       if (!this.isReached(from, to)) continue;
       this.#queue.push({
         at: this.now + 1,
-        act: () => this.feed(to, { kind: "datagram", from: from.address, bytes }),
+        run: () => this.feed(to, { kind: "datagram", from: from.address, bytes }),
       });
     }
   }

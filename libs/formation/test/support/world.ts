@@ -77,7 +77,7 @@ export class World {
   now: Instant = 0;
   /** Whether one node's messages reach another. */
   isLinked: (from: TestNode, to: TestNode) => boolean = () => true;
-  #queue: { readonly at: Instant; readonly act: () => void }[] = [];
+  #queue: { readonly at: Instant; readonly run: () => void }[] = [];
 
   constructor(config: Partial<FormationConfig> = {}) {
     this.config = { ...DEFAULT_FORMATION_CONFIG, ...config };
@@ -151,7 +151,7 @@ export class World {
       if (next > end) break;
       this.now = Math.max(this.now, next);
       if (this.#queue[0] && this.#queue[0].at <= this.now) {
-        this.#queue.shift()?.act();
+        this.#queue.shift()?.run();
         continue;
       }
       for (const node of this.nodes) {
@@ -204,7 +204,7 @@ export class World {
   }
 
   #later(action: () => void): void {
-    this.#queue.push({ at: this.now + 1, act: action });
+    this.#queue.push({ at: this.now + 1, run: action });
   }
 
   #peersOf(node: TestNode): Peer[] {

@@ -1,4 +1,4 @@
-import type { Moment, RecordedRun, RecordedMachine } from "@cluster-os/simulator";
+import type { Moment, RecordedRun, RecordedNode } from "@cluster-os/simulator";
 
 /** An action on a node's etcd process, or a move of the node to another network partition. */
 export type Action =
@@ -8,12 +8,12 @@ export type Action =
 /** Returns the actions that take the nodes from one moment to the next, after the etcd membership changes. */
 export function actionsBetween(before: Moment, after: Moment): readonly Action[] {
   return after.machines.flatMap((node, at) => {
-    const was = before.machines[at] as RecordedMachine;
+    const was = before.machines[at] as RecordedNode;
     return actionsOf(at + 1, was, node);
   });
 }
 
-function actionsOf(rank: number, was: RecordedMachine, is: RecordedMachine): readonly Action[] {
+function actionsOf(rank: number, was: RecordedNode, is: RecordedNode): readonly Action[] {
   const actions: Action[] = [];
   const [ran, runs] = [isRunning(was), isRunning(is)];
   const [wasFrozen, isFrozen] = [ran && was.power === "stalled", runs && is.power === "stalled"];
@@ -26,7 +26,7 @@ function actionsOf(rank: number, was: RecordedMachine, is: RecordedMachine): rea
 }
 
 /** Returns whether the node has an etcd process, frozen or not. */
-export function isRunning({ power, hasMember }: RecordedMachine): boolean {
+export function isRunning({ power, hasMember }: RecordedNode): boolean {
   return power !== "off" && hasMember;
 }
 
@@ -70,13 +70,13 @@ export function coverageOf({ moments }: Pick<RecordedRun, "moments">): Readonly<
 }
 
 /** Returns whether the node has a running member without a quorum, which must not acknowledge writes. */
-export function lacksQuorum({ power, hasMember, isServed }: RecordedMachine): boolean {
+export function lacksQuorum({ power, hasMember, isServed }: RecordedNode): boolean {
   return power === "on" && hasMember && !isServed;
 }
 
-function votersOf({ members, machines }: Moment): readonly RecordedMachine[] {
+function votersOf({ members, machines }: Moment): readonly RecordedNode[] {
   const voters = members.filter(({ isLearner }) => !isLearner);
-  return voters.map(({ rank }) => machines[rank - 1] as RecordedMachine);
+  return voters.map(({ rank }) => machines[rank - 1] as RecordedNode);
 }
 
 function ranksRunning(moment: Moment | undefined): readonly number[] {

@@ -1,4 +1,4 @@
-import type { Moment, RecordedChange, RecordedRun, RecordedMachine } from "@cluster-os/simulator";
+import type { Moment, RecordedChange, RecordedRun, RecordedNode } from "@cluster-os/simulator";
 import { describeError } from "@cluster-os/std";
 import { delay, waitFor } from "@cluster-os/std/drivers";
 import { actionsBetween, lacksQuorum, isRunning, type Action } from "./actions.ts";
@@ -122,7 +122,7 @@ class Replay {
       }),
     );
     for (const { rank } of moment.members) {
-      const shouldRun = isRunning(moment.machines[rank - 1] as RecordedMachine);
+      const shouldRun = isRunning(moment.machines[rank - 1] as RecordedNode);
       if (shouldRun && !this.#nodes.isRunning(rank))
         throw new Error(`node ${rank} is a member, and its etcd exited`);
     }

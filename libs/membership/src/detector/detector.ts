@@ -22,11 +22,11 @@ export class Detector {
   readonly #prober: Prober;
   readonly #relays = new Relays();
   #pings: readonly { readonly target: NodeId; readonly sequence: number; readonly at: Instant }[] = [];
-  readonly #onUnanswered: (nodeId: NodeId, now: Instant) => void;
+  readonly #onNoResponse: (nodeId: NodeId, now: Instant) => void;
 
-  constructor(core: Core, onUnanswered: (nodeId: NodeId, now: Instant) => void, now: Instant) {
+  constructor(core: Core, onNoResponse: (nodeId: NodeId, now: Instant) => void, now: Instant) {
     this.#core = core;
-    this.#onUnanswered = onUnanswered;
+    this.#onNoResponse = onNoResponse;
     this.#prober = new Prober(core.config, core.awareness, core.rng, now);
   }
 
@@ -100,8 +100,8 @@ export class Detector {
         return this.#send(action.target, { kind: "ping", sequence: action.sequence });
       case "probe-indirectly":
         return this.#requestIndirectProbes(action.target, action.sequence);
-      case "unanswered":
-        return this.#onUnanswered(action.target, now);
+      case "no-response":
+        return this.#onNoResponse(action.target, now);
       default:
         action satisfies never;
     }

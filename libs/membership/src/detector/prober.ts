@@ -9,7 +9,7 @@ export type ProbeAction =
   /** Request indirect probes of the target, then call {@link Prober.onRelaysRequested} with their number. */
   | { readonly kind: "probe-indirectly"; readonly target: NodeId; readonly sequence: number }
   /** No direct or indirect ack arrived in time. */
-  | { readonly kind: "unanswered"; readonly target: NodeId };
+  | { readonly kind: "no-response"; readonly target: NodeId };
 
 interface Probe {
   readonly target: NodeId;
@@ -67,7 +67,7 @@ export class Prober {
     if (now < this.#nextAt) return actions;
     if (probe && !probe.hasResponse) {
       this.#lowerHealth(probe);
-      actions.push({ kind: "unanswered", target: probe.target });
+      actions.push({ kind: "no-response", target: probe.target });
     }
     return [...actions, ...this.#startProbe(now, candidates)];
   }

@@ -40,7 +40,7 @@ export class FrameReader {
   }
 
   /** Adds a chunk. Returns the complete message, the reason for rejecting it, or undefined if more is needed. */
-  take(part: Buffer): Frame | "refused" | "too long" | undefined {
+  take(part: Buffer): Frame | "rejected" | "too long" | undefined {
     this.#parts.push(part);
     this.#size += part.length;
     if (this.#size < HEADER_BYTES) return undefined;
@@ -48,11 +48,11 @@ export class FrameReader {
     // than large ones.
     this.#frame ??= readFrame(Buffer.concat(this.#parts));
     if (this.#frame.size > LARGEST_BYTES) return "too long";
-    if (this.#frame.port === 0 || this.#size > this.#frame.size) return "refused";
+    if (this.#frame.port === 0 || this.#size > this.#frame.size) return "rejected";
     const { size, port } = this.#frame;
     if (!this.#hasValidPrefix && this.#size >= Math.min(size, HEADER_BYTES + START_BYTES)) {
       const start = Buffer.concat(this.#parts).subarray(HEADER_BYTES, HEADER_BYTES + START_BYTES);
-      if (this.#rejects(start)) return "refused";
+      if (this.#rejects(start)) return "rejected";
       this.#hasValidPrefix = true;
     }
     if (this.#size < size) return undefined;

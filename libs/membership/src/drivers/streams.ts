@@ -93,10 +93,10 @@ export class Streams implements AsyncDisposable {
     const deadline = setTimeout(() => setImmediate(closeIfNoPrefix), START_TIMEOUT_MS);
     socket.on("close", () => clearTimeout(deadline));
     socket.on("data", (part: Buffer) => {
-      const frame = slot.reserve(part.length) ? reader.take(part) : "refused";
+      const frame = slot.reserve(part.length) ? reader.take(part) : "rejected";
       if (frame === undefined) return;
       socket.destroy();
-      if (frame === "refused") return;
+      if (frame === "rejected") return;
       if (frame !== "too long") return onMessage(`${host}:${frame.port}`, frame.bytes);
       // Garbage from a non-member can start with any length. Only a member's is worth logging.
       if (callers.isMemberAt(host))

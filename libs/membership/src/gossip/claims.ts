@@ -21,7 +21,7 @@ export interface Reporter {
   readonly isIntroduction: boolean;
 }
 
-export type Claim = Exclude<Update, { kind: "fact" }>;
+export type Claim = Exclude<Update, { kind: "cluster-record" }>;
 type StatementClaim = Extract<Update, { readonly record: Uint8Array }>;
 
 const reader = new StatementReader();
@@ -140,7 +140,7 @@ export class Claims {
     } catch (error) {
       if (!(error instanceof RecordError)) throw error;
       counters.badNews += 1;
-      conduct.refused({ nodeId: reporter.nodeId, from: reporter.from, what: "news" }, now);
+      conduct.report({ nodeId: reporter.nodeId, from: reporter.from, what: "news" }, now);
       return undefined;
     }
   }

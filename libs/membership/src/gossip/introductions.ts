@@ -9,7 +9,7 @@ export const DIRECT_FANOUT = 64;
 export const INTRODUCTION = {
   kind: "sync-data",
   members: [],
-  facts: [],
+  records: [],
   isIntroduction: true,
 } satisfies Body;
 

@@ -7,10 +7,10 @@ import { Incarnation } from "../wire/records.ts";
 
 /**
  * One gossip update. A statement is a record signed by the node that it describes. An accusation names its
- * accuser. A fact is verified by the caller's `verifyFact`.
+ * accuser. A cluster record is verified by the caller's `verifyFact`.
  */
 export type Update =
-  | { readonly kind: "fact"; readonly key: string; readonly bytes: Uint8Array }
+  | { readonly kind: "cluster-record"; readonly key: string; readonly bytes: Uint8Array }
   /** `address` is where the reporter reaches the node, without a zone. It is empty for the reporter itself. */
   | { readonly kind: "alive"; readonly record: Uint8Array; readonly address: Address }
   | { readonly kind: "left"; readonly record: Uint8Array }
@@ -27,15 +27,15 @@ const Bytes = z.instanceof(Uint8Array);
 
 /** A node ID as its 32 raw key bytes. */
 export const WireNodeId = Bytes.refine((key) => key.length === 32, "a key has 32 bytes").transform(nodeIdOf);
-export const FactKey = z.string().min(1).max(200);
+export const RecordKey = z.string().min(1).max(200);
 
-const CODES = { fact: 0, alive: 1, left: 2, suspect: 3, failed: 4 } as const satisfies Record<
+const CODES = { "cluster-record": 0, alive: 1, left: 2, suspect: 3, failed: 4 } as const satisfies Record<
   Update["kind"],
   number
 >;
 
 const WireUpdate = z.union([
-  z.tuple([z.literal(CODES.fact), FactKey, Bytes]),
+  z.tuple([z.literal(CODES["cluster-record"]), RecordKey, Bytes]),
   z.tuple([z.literal(CODES.alive), Bytes, z.string().max(100)]),
   z.tuple([z.literal(CODES.left), Bytes]),
   z.tuple([z.literal([CODES.suspect, CODES.failed]), WireNodeId, Incarnation, WireNodeId]),
@@ -45,7 +45,7 @@ const WireUpdate = z.union([
 export function encodeUpdate(update: Update): Uint8Array {
   const code = CODES[update.kind];
   switch (update.kind) {
-    case "fact":
+    case "cluster-record":
       return encodeCbor([code, update.key, update.bytes]);
     case "alive":
       return encodeCbor([code, update.record, update.address]);
@@ -61,7 +61,7 @@ export function encodeUpdate(update: Update): Uint8Array {
 
 /** Decodes an update, or returns undefined if it is malformed. Does not verify signatures. */
 export function decodeUpdate(bytes: Uint8Array): Update | undefined {
-  // Large updates are facts, which are rare and not worth caching.
+  // Large updates are cluster records, which are rare and not worth caching.
   if (bytes.length > MAX_CACHED_BYTES) return decode(bytes);
   return decoded.of(bytes, (unknown) => decode(unknown) ?? INVALID) || undefined;
 }
@@ -75,8 +75,8 @@ function decode(bytes: Uint8Array): Update | undefined {
   if (!parsed.success) return undefined;
   const wire = parsed.data;
   switch (wire[0]) {
-    case CODES.fact:
-      return { kind: "fact", key: wire[1], bytes: wire[2] };
+    case CODES["cluster-record"]:
+      return { kind: "cluster-record", key: wire[1], bytes: wire[2] };
     case CODES.alive:
       return { kind: "alive", record: wire[1], address: wire[2] };
     case CODES.left:

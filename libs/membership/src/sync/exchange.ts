@@ -15,15 +15,15 @@ import { compareMembers, digestOf, syncHash } from "./sync.ts";
 import type { Change } from "../table/table.ts";
 import { pushPullIntervalMs } from "../timing.ts";
 
-/** A joining node sends its facts if they total at most this many bytes, because one of them may admit it. */
-const JOIN_FACTS_BYTES = 262_144;
+/** A joining node sends its records if they total at most this many bytes, because one of them may admit it. */
+const JOIN_RECORDS_BYTES = 262_144;
 /** How often a seed is sent the full offer. After that it gets only a hash, because it may be permanently gone. */
 const OFFERS_TO_SEED = 5;
 
 /** An empty body for messages that only carry updates. */
-const MORE_DATA = { kind: "sync-data", members: [], facts: [] } satisfies Body;
+const MORE_DATA = { kind: "sync-data", members: [], records: [] } satisfies Body;
 /** An empty offer, which makes the receiver send everything. */
-const NOTHING: Body = { kind: "sync-offer", members: [], facts: [] };
+const NOTHING: Body = { kind: "sync-offer", members: [], records: [] };
 
 /**
  * Anti-entropy, which repairs what gossip lost. Two nodes compare a hash of their state. If it differs, one
@@ -118,7 +118,7 @@ export class Exchange {
 
   /** Requests the statement of an admitted sender that is not in the table yet. */
   requestStatement(stranger: KnownReceiver): void {
-    const body: Body = { kind: "sync-data", members: [stranger.nodeId], facts: [] };
+    const body: Body = { kind: "sync-data", members: [stranger.nodeId], records: [] };
     this.#core.outbox.sendAll(stranger, body, [this.#selfUpdate()], MORE_DATA);
   }
 
@@ -147,28 +147,28 @@ export class Exchange {
     corrections: readonly Uint8Array[],
     now: Instant,
   ): void {
-    const { facts, outbox, self } = this.#core;
+    const { records, outbox, self } = this.#core;
     const members = compareMembers(this.#digests(), offer.members);
-    const compared = facts.compare(offer.facts);
+    const compared = records.compare(offer.records);
     const want = members.want.filter((nodeId) => nodeId !== self.identity.nodeId);
     const updates = [
       ...corrections,
-      ...this.#factUpdates(compared.give),
+      ...this.#recordUpdates(compared.give),
       ...members.give.flatMap((id) => this.#memberUpdates(id)),
     ];
     const rest = offer.isNewcomer ? INTRODUCTION : MORE_DATA;
-    outbox.sendAll(sender, { ...rest, members: want, facts: compared.want }, updates, rest);
+    outbox.sendAll(sender, { ...rest, members: want, records: compared.want }, updates, rest);
     if (offer.isNewcomer) this.#introductions.add(sender.nodeId, now);
   }
 
   /**
-   * Requests only facts from a sender that is not known to be admitted, because it may have the fact that
+   * Requests only records from a sender that is not known to be admitted, because it may have the record that
    * admits it.
    */
   onForeignOffer(sender: Receiver, offer: Body & { readonly kind: "sync-offer" }): void {
-    const { want } = this.#core.facts.compare(offer.facts);
+    const { want } = this.#core.records.compare(offer.records);
     if (want.length > 0)
-      this.#core.outbox.sendAll(sender, { kind: "sync-data", members: [], facts: want }, [], MORE_DATA);
+      this.#core.outbox.sendAll(sender, { kind: "sync-data", members: [], records: want }, [], MORE_DATA);
   }
 
   /** Like {@link onForeignOffer}, for a sender that has only sent a hash. */
@@ -183,7 +183,7 @@ export class Exchange {
     corrections: readonly Uint8Array[],
   ): boolean {
     const updates = [
-      ...this.#factUpdates(request.facts),
+      ...this.#recordUpdates(request.records),
       ...request.members.flatMap((nodeId) => this.#memberUpdates(nodeId)),
     ];
     if (updates.length === 0) return false;
@@ -201,10 +201,11 @@ export class Exchange {
       const body: Body = { kind: "sync-hash", hash: this.#hash() };
       return outbox.sendWithoutGossip({ address }, body, [this.#selfUpdate()]);
     }
-    const facts = [...this.#core.facts.all.keys()];
-    const factUpdates = this.#factUpdates(facts);
-    const size = factUpdates.reduce((sum, update) => sum + update.length, 0);
-    const updates = size <= JOIN_FACTS_BYTES ? [...factUpdates, this.#selfUpdate()] : [this.#selfUpdate()];
+    const records = [...this.#core.records.all.keys()];
+    const recordUpdates = this.#recordUpdates(records);
+    const size = recordUpdates.reduce((sum, update) => sum + update.length, 0);
+    const updates =
+      size <= JOIN_RECORDS_BYTES ? [...recordUpdates, this.#selfUpdate()] : [this.#selfUpdate()];
     const isNewcomer = table.members().length === 0 && now >= this.#nextRequestAt;
     if (isNewcomer) this.#nextRequestAt = now + config.probeTimeoutMs;
     outbox.sendAll(
@@ -227,14 +228,14 @@ export class Exchange {
   }
 
   #offerBody(): Body & { readonly kind: "sync-offer" } {
-    return { kind: "sync-offer", members: this.#digests(), facts: this.#core.facts.digests() };
+    return { kind: "sync-offer", members: this.#digests(), records: this.#core.records.digests() };
   }
 
   #hash(): Uint8Array {
-    const { self, table, facts } = this.#core;
-    const parts = [self.statement, table.members(), facts.digests()];
+    const { self, table, records } = this.#core;
+    const parts = [self.statement, table.members(), records.digests()];
     if (!this.#hashed || parts.some((part, at) => part !== this.#hashed?.parts[at]))
-      this.#hashed = { parts, hash: syncHash(this.#digests(), facts.digests()) };
+      this.#hashed = { parts, hash: syncHash(this.#digests(), records.digests()) };
     return this.#hashed.hash;
   }
 
@@ -255,10 +256,10 @@ export class Exchange {
     return [statementUpdate(this.#core, memberState.statement), ...accusationsAgainst(this.#core, nodeId)];
   }
 
-  #factUpdates(keys: readonly string[]): readonly Uint8Array[] {
+  #recordUpdates(keys: readonly string[]): readonly Uint8Array[] {
     return keys.flatMap((key) => {
-      const fact = this.#core.facts.all.get(key);
-      return fact ? [encodeUpdate({ kind: "fact", key, bytes: fact.bytes })] : [];
+      const record = this.#core.records.all.get(key);
+      return record ? [encodeUpdate({ kind: "cluster-record", key, bytes: record.bytes })] : [];
     });
   }
 

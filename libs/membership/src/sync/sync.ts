@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { encodeCbor, type NodeId } from "@cluster-os/identity";
 import { compareText } from "@cluster-os/std";
-import type { FactDigest, MemberDigest } from "../wire/message.ts";
+import type { RecordDigest, MemberDigest } from "../wire/message.ts";
 import { supersedes, statusOf, type MemberState } from "../table/merge.ts";
 
 /** Returns the digest for state comparisons. Suspicions are temporary, so a suspect counts as alive. */
@@ -12,11 +12,11 @@ export function digestOf(memberState: MemberState): MemberDigest {
 }
 
 /** Hashes the state. The result does not depend on the order in which it was learned. */
-export function syncHash(members: readonly MemberDigest[], facts: readonly FactDigest[]): Uint8Array {
+export function syncHash(members: readonly MemberDigest[], records: readonly RecordDigest[]): Uint8Array {
   const sorted = [...members].sort((left, right) => compareText(left.nodeId, right.nodeId));
   const text = encodeCbor([
     sorted.map(({ nodeId, incarnation, status }) => [nodeId, incarnation, status]),
-    facts.map(({ key, version, hash }) => [key, version, hash]),
+    records.map(({ key, version, hash }) => [key, version, hash]),
   ]);
   return new Uint8Array(createHash("sha256").update(text).digest().subarray(0, 16));
 }

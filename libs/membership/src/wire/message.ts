@@ -1,7 +1,7 @@
 import { encodeCbor, publicKeyOf, type NodeId } from "@cluster-os/identity";
 import { z } from "zod";
 import type { Address } from "../table/member.ts";
-import { decodeOrUndefined, FactKey, WireNodeId } from "../gossip/update.ts";
+import { decodeOrUndefined, RecordKey, WireNodeId } from "../gossip/update.ts";
 import { Incarnation } from "./records.ts";
 
 /** The purpose of a message. Updates can accompany any kind. */
@@ -26,7 +26,7 @@ export type Body =
   | {
       readonly kind: "sync-offer";
       readonly members: readonly MemberDigest[];
-      readonly facts: readonly FactDigest[];
+      readonly records: readonly RecordDigest[];
       /** The sender knows no members yet, and requests an introduction to them. */
       readonly isNewcomer?: true;
     }
@@ -34,7 +34,7 @@ export type Body =
   | {
       readonly kind: "sync-data";
       readonly members: readonly NodeId[];
-      readonly facts: readonly string[];
+      readonly records: readonly string[];
       /**
        * The receiver need not forward these members: the sender announces them, or the others already know
        * them.
@@ -56,10 +56,10 @@ export interface MemberDigest {
   readonly status: "alive" | "failed" | "left";
 }
 
-export interface FactDigest {
+export interface RecordDigest {
   readonly key: string;
   readonly version: number;
-  /** The first bytes of the SHA-256 of the fact's bytes. */
+  /** The first bytes of the SHA-256 of the record's bytes. */
   readonly hash: Uint8Array;
 }
 
@@ -88,9 +88,9 @@ const WireMemberDigest = z
     incarnation,
     status: STATUSES[status],
   }));
-const WireFactDigest = z
-  .tuple([FactKey, z.int().min(0), Bytes])
-  .transform(([key, version, hash]): FactDigest => ({ key, version, hash }));
+const WireRecordDigest = z
+  .tuple([RecordKey, z.int().min(0), Bytes])
+  .transform(([key, version, hash]): RecordDigest => ({ key, version, hash }));
 
 const WireBody = z.union([
   z.tuple([z.literal([CODES.ping, CODES.nack]), Sequence]),
@@ -98,8 +98,8 @@ const WireBody = z.union([
   z.tuple([z.literal(CODES["ping-request"]), Sequence, WireNodeId, z.string().max(100)]),
   z.tuple([z.literal(CODES.gossip)]),
   z.tuple([z.literal(CODES["sync-hash"]), Bytes]),
-  z.tuple([z.literal(CODES["sync-offer"]), z.array(WireMemberDigest), z.array(WireFactDigest), Flag]),
-  z.tuple([z.literal(CODES["sync-data"]), z.array(WireNodeId), z.array(FactKey), Flag]),
+  z.tuple([z.literal(CODES["sync-offer"]), z.array(WireMemberDigest), z.array(WireRecordDigest), Flag]),
+  z.tuple([z.literal(CODES["sync-data"]), z.array(WireNodeId), z.array(RecordKey), Flag]),
   z.tuple([z.literal(CODES.user), z.string().max(200), Bytes]),
 ]);
 const WireMessage = z.tuple([WireBody, z.array(Bytes)]);
@@ -140,11 +140,11 @@ function parts(body: Body): readonly unknown[] {
     case "sync-offer":
       return [
         body.members.map((m) => [publicKeyOf(m.nodeId), m.incarnation, STATUSES.indexOf(m.status)]),
-        body.facts.map((fact) => [fact.key, fact.version, fact.hash]),
+        body.records.map((record) => [record.key, record.version, record.hash]),
         ...(body.isNewcomer ? [true] : []),
       ];
     case "sync-data":
-      return [body.members.map(publicKeyOf), body.facts, ...(body.isIntroduction ? [true] : [])];
+      return [body.members.map(publicKeyOf), body.records, ...(body.isIntroduction ? [true] : [])];
     case "user":
       return [body.topic, body.body];
     default:
@@ -167,12 +167,12 @@ function bodyOf(wire: z.output<typeof WireBody>): Body {
     case CODES["sync-hash"]:
       return { kind: "sync-hash", hash: wire[1] };
     case CODES["sync-offer"]:
-      return { kind: "sync-offer", members: wire[1], facts: wire[2], ...(wire[3] && { isNewcomer: true }) };
+      return { kind: "sync-offer", members: wire[1], records: wire[2], ...(wire[3] && { isNewcomer: true }) };
     case CODES["sync-data"]:
       return {
         kind: "sync-data",
         members: wire[1],
-        facts: wire[2],
+        records: wire[2],
         ...(wire[3] && { isIntroduction: true }),
       };
     case CODES.user:

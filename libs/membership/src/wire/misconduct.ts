@@ -5,7 +5,7 @@ import type { Address } from "../table/member.ts";
 /**
  * What a correct member never sends:
  * - "news": an update that is malformed, too large, or not signed by the node that it describes.
- * - "fact": a fact that fails verification.
+ * - "fact": a cluster record that fails verification.
  * - "forged": a message in a member's name from another holder of the gossip key.
  */
 export type Misconduct = "news" | "fact" | "forged";
@@ -38,11 +38,11 @@ interface Allowance {
  * acknowledged and other nodes' reports about it still apply, so a faulty member is not declared failed.
  */
 export class MisconductTracker {
-  readonly #emit: (misdeed: MisconductReport) => void;
+  readonly #emit: (violation: MisconductReport) => void;
   readonly #reported = new Set<string>();
   readonly #allowances = new Map<NodeId, Allowance>();
 
-  constructor(emit: (misdeed: MisconductReport) => void) {
+  constructor(emit: (violation: MisconductReport) => void) {
     this.#emit = emit;
   }
 
@@ -55,12 +55,12 @@ export class MisconductTracker {
     return allowance.left >= 1;
   }
 
-  refused(misdeed: Omit<MisconductReport, "kind">, now: Instant): void {
-    const { nodeId, what } = misdeed;
+  report(violation: Omit<MisconductReport, "kind">, now: Instant): void {
+    const { nodeId, what } = violation;
     const name = `${what} ${nodeId}`;
     if (!this.#reported.has(name) && this.#reported.size < MAX_TRACKED) {
       this.#reported.add(name);
-      this.#emit({ kind: "misconduct", ...misdeed });
+      this.#emit({ kind: "misconduct", ...violation });
     }
     // A forged message names the victim, which must not be rate-limited.
     if (what === "forged") return;

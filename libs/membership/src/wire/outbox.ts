@@ -51,7 +51,7 @@ export class Outbox {
   }
 
   /** Starts a gossip round with all updates, or only with those queued after the last round. */
-  beginRound(which: "all" | "unsent"): void {
+  startRound(which: "all" | "unsent"): void {
     this.#leftOut = which === "all" ? 0 : this.#lastRound;
     this.#lastRound = this.#queue.newest;
   }

@@ -45,7 +45,7 @@ export class SimulatedAutopilot {
     const late = this.#frozen.get(one);
     if (late) return this.#thaw(one, late);
     // Without a quorum, the API serves neither the roles nor the Lease.
-    if (!etcd.voters.includes(one.nodeId) || !this.#world.isServed(one)) return;
+    if (!etcd.voters.includes(one.nodeId) || !this.#world.reachesMajority(one)) return;
     if (etcd.epoch > one.epoch) Object.assign(one, { epoch: etcd.epoch, servers: etcd.servers });
     const observed = this.#watches.get(one)?.look(this.#snapshot(one), now);
     if (!observed || !this.#holdsLease(one)) return;
@@ -67,12 +67,12 @@ export class SimulatedAutopilot {
    */
   #thaw(one: ModelNode, { nodeId, memberId, at }: LateRemoval): void {
     const { etcd, now } = this.#world;
-    if (now < at || !this.#world.isServed(one)) return;
+    if (now < at || !this.#world.reachesMajority(one)) return;
     this.#frozen.delete(one);
     const isBack = this.#world.responds(one, nodeId);
     const isStillValid = etcd.idOf(nodeId) === memberId && !isBack;
     if (!etcd.has(nodeId) || (this.#rules.lateRemovalIsFenced && !isStillValid)) return;
-    this.#journal.change("bury late", () => etcd.remove(nodeId));
+    this.#journal.change("late removal", () => etcd.remove(nodeId));
     if (isBack) this.#journal.violations.push(`removed a member that had come back: ${this.#journal.show()}`);
   }
 
@@ -109,7 +109,7 @@ export class SimulatedAutopilot {
       !this.#frozen.has(leader) &&
       etcd.voters.includes(leader.nodeId) &&
       this.#world.isUp(leader) &&
-      this.#world.isServed(leader);
+      this.#world.reachesMajority(leader);
     if (!isBlocked) this.#leader = one;
     return this.#leader === one;
   }

@@ -46,7 +46,7 @@ export class Followers {
       other.role === "server" &&
       world.reaches(one, other) &&
       world.etcd.voters.includes(other.nodeId) &&
-      world.isServed(other)
+      world.reachesMajority(other)
     );
   }
 
@@ -58,7 +58,8 @@ export class Followers {
     );
     if (this.#rules.joinIsChecked && unhealthy.some((nodeId) => one.servers.includes(nodeId))) return;
     for (const nodeId of unhealthy) {
-      if (!one.servers.includes(nodeId)) this.#journal.change("bury for a joiner", () => etcd.remove(nodeId));
+      if (!one.servers.includes(nodeId))
+        this.#journal.change("removal for a joiner", () => etcd.remove(nodeId));
     }
     if (etcd.has(one.nodeId))
       this.#journal.change("remove its own stale member", () => etcd.remove(one.nodeId));
@@ -102,7 +103,7 @@ export class Followers {
     const { etcd, now } = this.#world;
     if (now < one.stepAt) return;
     const { voteIsGivenBack, wipeIsChecked } = this.#rules;
-    if (voteIsGivenBack && !this.#world.isServed(one)) return;
+    if (voteIsGivenBack && !this.#world.reachesMajority(one)) return;
     if (voteIsGivenBack && wipeIsChecked && !this.#world.isMajorityWithout(one)) return;
     this.#journal.change(`${one.rank} wipes its data as a voter`, () => {
       if (voteIsGivenBack) etcd.remove(one.nodeId);
@@ -115,7 +116,7 @@ export class Followers {
     const { etcd } = this.#world;
     one.joining = "no";
     const own = etcd.members.find(({ nodeId }) => nodeId === one.nodeId);
-    if (own?.isLearner && this.#world.isServed(one))
+    if (own?.isLearner && this.#world.reachesMajority(one))
       this.#journal.change("withdraw a learner", () => etcd.remove(one.nodeId));
   }
 

@@ -3,7 +3,7 @@ import type { World } from "./world.ts";
 /** Records etcd membership changes and the invariants that they violate. */
 export class Journal {
   readonly #world: World;
-  readonly acts: Record<string, number> = {};
+  readonly actions: Record<string, number> = {};
   readonly trace: string[] = [];
   readonly violations: string[] = [];
 
@@ -14,7 +14,7 @@ export class Journal {
   /** Records a decision, and checks that at most one node is being promoted. */
   decided(kind: string, reason: string): void {
     const { etcd } = this.#world;
-    this.acts[kind] = (this.acts[kind] ?? 0) + 1;
+    this.actions[kind] = (this.actions[kind] ?? 0) + 1;
     this.note(`${kind} (${reason})`);
     const joining = etcd.servers.filter((nodeId) => !etcd.voters.includes(nodeId));
     if (joining.length > 1) this.violations.push(`${kind} while another change is under way: ${this.show()}`);

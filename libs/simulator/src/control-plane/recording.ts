@@ -2,7 +2,7 @@ import type { MemberChange, ModelNode } from "./model.ts";
 import type { World } from "./world.ts";
 
 /** The state of a node at one moment, as far as it affects etcd. */
-export interface RecordedMachine {
+export interface RecordedNode {
   /** A "stalled" node runs, but all requests to it time out. */
   readonly power: "on" | "off" | "stalled";
   /** The network partition. Only nodes in the same group reach each other. */
@@ -21,7 +21,7 @@ export interface Moment {
   readonly changes: readonly RecordedChange[];
   readonly members: readonly { readonly rank: number; readonly isLearner: boolean }[];
   /** Ordered by rank, starting at 1. */
-  readonly machines: readonly RecordedMachine[];
+  readonly machines: readonly RecordedNode[];
 }
 
 export interface RecordedChange {
@@ -53,13 +53,13 @@ export class Recording {
   }
 }
 
-function recorded(world: World, one: ModelNode): RecordedMachine {
+function recorded(world: World, one: ModelNode): RecordedNode {
   const isUp = world.isUp(one);
   const hasMember = world.hasMember(one);
   return {
     power: isUp ? "on" : one.isOn ? "stalled" : "off",
     group: one.group,
     hasMember,
-    isServed: isUp && hasMember && world.etcd.voters.includes(one.nodeId) && world.isServed(one),
+    isServed: isUp && hasMember && world.etcd.voters.includes(one.nodeId) && world.reachesMajority(one),
   };
 }

@@ -67,7 +67,7 @@ class AutopilotRun {
   }
 
   run(durationS: number): AutopilotRunReport {
-    const { violations, acts, trace } = this.#journal;
+    const { violations, actions, trace } = this.#journal;
     const world = this.#world;
     for (let second = 0; second < 2 * durationS && violations.length === 0; second += 1) {
       world.now += 1_000;
@@ -79,7 +79,7 @@ class AutopilotRun {
     }
     if (violations.length === 0) violations.push(...this.#finalViolations());
     const { nodes, crashes } = world;
-    return { seed: this.#seed, machines: nodes.length, violations, acts, crashes, trace };
+    return { seed: this.#seed, machines: nodes.length, violations, acts: actions, crashes, trace };
   }
 
   #step(): void {

@@ -54,7 +54,7 @@ export class World {
   }
 
   /** Whether the node reaches a majority of the voters. */
-  isServed(client: ModelNode): boolean {
+  reachesMajority(client: ModelNode): boolean {
     return this.etcd.hasMajority((nodeId) => this.responds(client, nodeId));
   }
 
@@ -95,7 +95,7 @@ export class World {
 
   /** Whether any partition has a majority of the voters running. */
   get hasQuorum(): boolean {
-    return this.nodes.some((one) => one.role === "server" && this.isServed(one));
+    return this.nodes.some((one) => one.role === "server" && this.reachesMajority(one));
   }
 
   /** Injects one second's faults, but never more than the current voters tolerate. */

@@ -6,7 +6,7 @@ import { TAKEOVER_TIMEOUT_MS, DEADLINE_MARGIN_MS, LEASE_MS } from "./times.ts";
 
 /** A host's interface to the simulation. */
 export interface HostEnvironment {
-  readonly founders: readonly ReplicaId[];
+  readonly initialMembers: readonly ReplicaId[];
   now(): Instant;
   /** Updates the Lease if it still has the version that the host saw. `done` is called later, or never. */
   write(host: Host, changes: Partial<Lease>, done: () => void): void;
@@ -81,7 +81,7 @@ export class Host {
 
   #lead(epoch: number): void {
     if (!this.#leads(epoch)) {
-      const nomination = { epoch, replicas: this.#world.founders, mayFound: epoch === 1 };
+      const nomination = { epoch, replicas: this.#world.initialMembers, mayFound: epoch === 1 };
       this.replica.deliver({ kind: "lead", nomination });
     } else this.#isUp = true;
   }

@@ -84,7 +84,7 @@ export class FencedWorld {
     this.hosts = ids.map(
       (id) =>
         new Host(new ReplicaNode(id, environment, clock()), {
-          founders: initialMembers,
+          initialMembers,
           now: () => this.now,
           write: (host, changes, done) => this.#write(host, changes, done),
           note: (what) => this.note(what),

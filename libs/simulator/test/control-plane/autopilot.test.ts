@@ -55,12 +55,12 @@ const mutants: readonly Mutant[] = [
   {
     name: "a delayed removal does not check that the member is unchanged",
     rules: { lateRemovalIsFenced: false },
-    violation: /bury late cost the majority/,
+    violation: /late removal cost the majority/,
     seed: 152,
   },
   {
     name: "an autopilot that does nothing",
-    rules: { plan: (observed, now) => planAutopilot({ ...observed, pause: "for ever" }, now) },
+    rules: { plan: (observed, now) => planAutopilot({ ...observed, pause: "forever" }, now) },
     violation: /a failed member is still listed at the end/,
   },
 ];

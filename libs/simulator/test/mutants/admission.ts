@@ -5,7 +5,7 @@ import type { Mutant } from "./mutant.ts";
 export const admissionMutants: readonly Mutant[] = [
   {
     name: "an index is allocated without checking that it is free",
-    machines: 5,
+    nodes: 5,
     focus: "all",
     variation: {
       planIndex: ({ admitted }) => ({
@@ -19,7 +19,7 @@ export const admissionMutants: readonly Mutant[] = [
   },
   {
     name: "an index is used before the API has committed it",
-    machines: 5,
+    nodes: 5,
     focus: "all",
     variation: {
       planIndex: (facts) => {
@@ -32,7 +32,7 @@ export const admissionMutants: readonly Mutant[] = [
   },
   {
     name: "a revocation is stored but not enforced",
-    machines: 5,
+    nodes: 5,
     focus: "all",
     variation: {},
     install: () => {
@@ -48,7 +48,7 @@ export const admissionMutants: readonly Mutant[] = [
   },
   {
     name: "an admission overrides a revocation",
-    machines: 5,
+    nodes: 5,
     focus: "all",
     variation: {},
     install: () => {
@@ -61,7 +61,7 @@ export const admissionMutants: readonly Mutant[] = [
   },
   {
     name: "a revocation does not rotate the ring key",
-    machines: 5,
+    nodes: 5,
     focus: "all",
     variation: { formationConfig: { ringFollowMs: Infinity } },
     violation: /can read what/,

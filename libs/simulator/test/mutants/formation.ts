@@ -5,7 +5,7 @@ import type { Mutant } from "./mutant.ts";
 export const formationMutants: readonly Mutant[] = [
   {
     name: "a quorum that is not a majority",
-    machines: 3,
+    nodes: 3,
     focus: "genesis",
     variation: { rules: { quorum: (electorate) => Math.floor(electorate / 2) } },
     violation: /two clusters/,
@@ -13,7 +13,7 @@ export const formationMutants: readonly Mutant[] = [
   },
   {
     name: "a promise that is persisted after the response is sent",
-    machines: 3,
+    nodes: 3,
     focus: "genesis",
     variation: { persistLateMs: 200 },
     violation: /two clusters|is a member of .* and of/,
@@ -21,7 +21,7 @@ export const formationMutants: readonly Mutant[] = [
   },
   {
     name: "an acceptor that forgets at a restart what it promised and accepted",
-    machines: 3,
+    nodes: 3,
     focus: "genesis",
     variation: {
       readDisk: (disk) => disk && encodeNodeState({ ...decodeNodeState(disk), genesisBallot: {} }),
@@ -31,7 +31,7 @@ export const formationMutants: readonly Mutant[] = [
   },
   {
     name: "an acceptor that ignores its promise",
-    machines: 3,
+    nodes: 3,
     focus: "genesis",
     variation: { rules: { mayAccept: () => true } },
     violation: /two clusters/,
@@ -39,7 +39,7 @@ export const formationMutants: readonly Mutant[] = [
   },
   {
     name: "a proposer that ignores the accepted value",
-    machines: 3,
+    nodes: 3,
     focus: "genesis",
     variation: { rules: { valueToKeep: () => undefined } },
     violation: /two clusters/,
@@ -47,7 +47,7 @@ export const formationMutants: readonly Mutant[] = [
   },
   {
     name: "a server that votes for a later epoch though it joined",
-    machines: 3,
+    nodes: 3,
     focus: "epochs",
     variation: { rules: { mayVote: () => true } },
     violation: /established/,
@@ -55,7 +55,7 @@ export const formationMutants: readonly Mutant[] = [
   },
   {
     name: "a server that counts as joined though it voted for a later epoch",
-    machines: 3,
+    nodes: 3,
     focus: "epochs",
     variation: { rules: { mayJoin: () => true } },
     violation: /established/,
@@ -63,7 +63,7 @@ export const formationMutants: readonly Mutant[] = [
   },
   {
     name: "a superseded initializer that does not wipe its state",
-    machines: 3,
+    nodes: 3,
     focus: "epochs",
     variation: { wipesStale: false },
     violation: /former epoch|servers are voters|does not see|established/,
@@ -71,7 +71,7 @@ export const formationMutants: readonly Mutant[] = [
   },
   {
     name: "a boot counter that is not persisted",
-    machines: 3,
+    nodes: 3,
     focus: "all",
     variation: { readDisk: (disk) => disk && encodeNodeState({ ...decodeNodeState(disk), bootCounter: 0 }) },
     violation: /boot counter/,

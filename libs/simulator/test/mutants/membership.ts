@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.ts";
 export const membershipMutants: readonly Mutant[] = [
   {
     name: "an incarnation that is not raised to refute",
-    machines: 3,
+    nodes: 3,
     focus: "all",
     variation: { membershipRules: { nextIncarnation: (incarnation) => incarnation } },
     violation: /does not see|other members alive|no fault was injected/,
@@ -12,7 +12,7 @@ export const membershipMutants: readonly Mutant[] = [
   },
   {
     name: "an incarnation that decreases",
-    machines: 3,
+    nodes: 3,
     focus: "all",
     variation: { membershipRules: { nextIncarnation: (incarnation) => Math.max(0, incarnation - 1) } },
     violation: /does not see|goes back|no fault was injected/,
@@ -20,7 +20,7 @@ export const membershipMutants: readonly Mutant[] = [
   },
   {
     name: "a suspicion that is not forwarded",
-    machines: 12,
+    nodes: 12,
     focus: "all",
     variation: { membershipRules: { isPassedOn: () => false } },
     violation: /suspected .* before they declared it failed|does not know in time/,
@@ -28,7 +28,7 @@ export const membershipMutants: readonly Mutant[] = [
   },
   {
     name: "a member that is declared failed without a suspicion period",
-    machines: 8,
+    nodes: 8,
     focus: "all",
     variation: { membershipConfig: { suspicionMs: 0 } },
     violation: /no fault was injected/,
@@ -37,7 +37,7 @@ export const membershipMutants: readonly Mutant[] = [
   {
     // Both must be disabled, because a member that receives no updates requests them within seconds.
     name: "gossip updates that are neither forwarded nor requested",
-    machines: 24,
+    nodes: 24,
     focus: "all",
     variation: { membershipConfig: { retransmitFactor: 0 }, membershipRules: { mayCatchUp: () => false } },
     violation: /does not know in time|suspected .* before they declared it failed|does not see/,
@@ -45,7 +45,7 @@ export const membershipMutants: readonly Mutant[] = [
   },
   {
     name: "stored and configured addresses that are not retried",
-    machines: 5,
+    nodes: 5,
     focus: "all",
     variation: { membershipRules: { mayGiveUp: () => true } },
     violation: /does not see/,
@@ -53,10 +53,10 @@ export const membershipMutants: readonly Mutant[] = [
   },
   {
     name: "no replay protection",
-    machines: 3,
+    nodes: 3,
     focus: "all",
     variation: { membershipRules: { mayAct: () => true } },
-    violation: /acts twice/,
+    violation: /handles one message twice/,
     seed: 3,
   },
 ];

@@ -3,7 +3,7 @@ import type { Focus, Variation } from "../../src/index.ts";
 /** The cores with one injected bug. If the simulator misses it, its checks have a gap. */
 export interface Mutant {
   readonly name: string;
-  readonly machines: number;
+  readonly nodes: number;
   readonly focus: Focus;
   readonly variation: Variation;
   /** The violation that one of the first 200 seeds must report. */

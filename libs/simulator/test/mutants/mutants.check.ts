@@ -30,11 +30,11 @@ describe("detects a broken core:", () => {
 
 /** Returns the first seed that detects the mutant. */
 function findFailingSeed(mutant: Mutant): { readonly seed: number; readonly reason: string } | undefined {
-  const { machines, focus, variation, violation } = mutant;
+  const { nodes, focus, variation, violation } = mutant;
   const restore = mutant.install?.();
   try {
     for (const seed of seedsFor(mutant)) {
-      const reason = failureOf({ ...variation, seed, machines, focus });
+      const reason = failureOf({ ...variation, seed, machines: nodes, focus });
       if (reason !== undefined && violation.test(reason)) return { seed, reason };
     }
     return undefined;

@@ -26,7 +26,7 @@ export interface AutopilotOptions {
   /** Returns the current policy. */
   readonly policy: () => AutopilotPolicy;
   /** A reason to change nothing, besides an administrator's pause. */
-  readonly hold?: () => string | undefined;
+  readonly blocker?: () => string | undefined;
   /** Whether servers are placed by zone. */
   readonly isZoneAware: () => boolean;
   /** Returns etcd's members with their node names; empty while etcd is unreachable. */
@@ -74,7 +74,7 @@ export interface AutopilotView {
   readonly servers: readonly NodeId[];
   readonly plan: AutopilotPlan;
   /** The number of healthy voters. */
-  readonly answering: number;
+  readonly healthyVoters: number;
   /** Whether this server executes the plan. */
   readonly isLeader: boolean;
   readonly pause: string | undefined;
@@ -130,8 +130,8 @@ export class Autopilot {
     const now = clock.now();
     const withZones = await this.#withZones(this.#nodes(await store.retiring()), store, now);
     const nodes = await this.#withOptOuts(withZones, store, now);
-    const hold = pause ?? this.#options.hold?.();
-    const snapshot = { nodes, servers, epoch, voters, ...(hold !== undefined && { pause: hold }) };
+    const blocker = pause ?? this.#options.blocker?.();
+    const snapshot = { nodes, servers, epoch, voters, ...(blocker !== undefined && { pause: blocker }) };
     const observed = await this.#withKubelets(
       { ...this.#watch.look(snapshot, now), policy: policy() },
       store,
@@ -139,8 +139,8 @@ export class Autopilot {
     );
     this.#observed = observed;
     const plan = planAutopilot(observed, now);
-    const answering = voters?.filter(({ isLearner, isHealthy }) => !isLearner && isHealthy).length ?? 0;
-    this.#updateView({ epoch, servers, plan, answering, isLeader, pause, at: now });
+    const healthyVoters = voters?.filter(({ isLearner, isHealthy }) => !isLearner && isHealthy).length ?? 0;
+    this.#updateView({ epoch, servers, plan, healthyVoters, isLeader, pause, at: now });
     if (isLeader && plan.action.kind !== "none") await this.#execute(store, roles, plan, signal);
   }
 

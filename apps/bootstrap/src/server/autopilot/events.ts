@@ -15,30 +15,30 @@ export function eventsOf({
   action,
   reason,
   epoch,
-}: AutopilotChange): readonly { readonly node: string; readonly act: NodeEvent }[] {
-  const event = (node: string, type: "Normal" | "Warning", what: string, note: string) => ({
+}: AutopilotChange): readonly { readonly node: string; readonly event: NodeEvent }[] {
+  const eventFor = (node: string, type: "Normal" | "Warning", what: string, note: string) => ({
     node,
-    act: { kind: "role", type, reason: what, note: `${note}: ${reason} (roles epoch ${epoch})` } as const,
+    event: { kind: "role", type, reason: what, note: `${note}: ${reason} (roles epoch ${epoch})` } as const,
   });
   switch (action.kind) {
     case "none":
       return [];
     case "promote":
-      return [event(nodeName(action.nodeId), "Normal", "ServerChosen", "will be promoted to a server")];
+      return [eventFor(nodeName(action.nodeId), "Normal", "ServerChosen", "will be promoted to a server")];
     case "replace":
       return [
-        event(nodeName(action.lost), "Warning", "ServerLost", "is no longer a server"),
-        event(nodeName(action.nodeId), "Normal", "ServerChosen", "will be promoted to a server"),
+        eventFor(nodeName(action.lost), "Warning", "ServerLost", "is no longer a server"),
+        eventFor(nodeName(action.nodeId), "Normal", "ServerChosen", "will be promoted to a server"),
       ];
     case "drop":
-      return [event(nodeName(action.nodeId), "Warning", "ServerLost", "is no longer a server")];
+      return [eventFor(nodeName(action.nodeId), "Warning", "ServerLost", "is no longer a server")];
     case "demote":
-      return [event(nodeName(action.nodeId), "Normal", "ServerRetired", "will be demoted to a worker")];
+      return [eventFor(nodeName(action.nodeId), "Normal", "ServerRetired", "will be demoted to a worker")];
     case "withdraw":
-      return [event(nodeName(action.nodeId), "Warning", "ServerWithdrawn", "stays a worker")];
+      return [eventFor(nodeName(action.nodeId), "Warning", "ServerWithdrawn", "stays a worker")];
     case "bury":
       return [
-        event(nodeName(action.nodeId), "Warning", "ServerBuried", "was removed from etcd and Kubernetes"),
+        eventFor(nodeName(action.nodeId), "Warning", "ServerBuried", "was removed from etcd and Kubernetes"),
       ];
     default:
       return action satisfies never;

@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
-import type { MergerDecision, ClusterReportPayload } from "@cluster-os/admission";
+import type { MergeDecision, ClusterReportPayload } from "@cluster-os/admission";
 import {
   mergeBlocker,
   mergeDecisionOf,
   MergePasses,
   ownClusterReport,
-  planMerger,
-  type MergerStep,
+  planMerge,
+  type MergeStep,
   type OtherCluster,
   type OwnClusterReport,
   type StoredMergeState,
@@ -25,7 +25,7 @@ import type { MergeStateObject } from "./object.ts";
 /** The other clusters with the same join key that this node's protocol has discovered. */
 export interface OtherClusters {
   readonly discovered: () => readonly OtherCluster[];
-  readonly announce: (standing: OwnClusterReport) => Promise<void>;
+  readonly announce: (report: OwnClusterReport) => Promise<void>;
   /** Signs this cluster's dissolution record, and gossips it to all members. */
   readonly dissolve: (into: string, wasUnused: boolean) => Promise<void>;
 }
@@ -51,8 +51,8 @@ export interface MergeControllerOptions {
 /** This cluster's merge status, as shown to administrators. */
 export type MergeStatus =
   | { readonly kind: "alone" }
-  /** `silent`: the other cluster was discovered but has not reported its state. `meets`: it has, and nothing is decided yet. */
-  | { readonly kind: "silent" | "meets" | "yields" | "dissolves" | "takes-in"; readonly other: string }
+  /** `unresponsive`: the other cluster was discovered but has not reported its state. `meets`: it has, and nothing is decided yet. */
+  | { readonly kind: "unresponsive" | "meets" | "yields" | "merges" | "takes-in"; readonly other: string }
   /** `use` describes the user data in this cluster. */
   | { readonly kind: "both-in-use"; readonly other: string; readonly use: string }
   /** `host` is the cluster that requires approval for new nodes, which blocks the merge. */
@@ -63,7 +63,7 @@ const USAGE_CACHE_MS = 10_000;
 
 /**
  * Merges this cluster with another one that was bootstrapped while the two could not reach each other. Runs on the leader.
- * `MergePasses` and `planMerger` decide, and each decision is written to etcd before it is announced.
+ * `MergePasses` and `planMerge` decide, and each decision is written to etcd before it is announced.
  */
 export class MergeController {
   readonly #options: MergeControllerOptions;
@@ -106,21 +106,21 @@ export class MergeController {
     if (this.#passes.isIdle(discovered)) return;
     const stored = await object.read();
     const pass = this.#passes.start(stored, discovered, clock.now());
-    if (pass.kind === "dissolved") return others.dissolve(pass.into, !stored.isDissolveRequested);
-    if (pass.kind === "drop-request") return this.#dropDissolveRequest(stored.decision);
+    if (pass.kind === "dissolved") return others.dissolve(pass.into, !stored.isAbandoned);
+    if (pass.kind === "drop-request") return this.#dropAbandonRequest(stored.decision);
     if (pass.kind === "alone") return this.#setStatus({ kind: "alone" });
     const use = await this.#checkUsage(stored);
     const facts = { isInUse: use !== undefined, nodes: nodeCount(), needsApproval: needsApproval() };
     const own = { clusterId, ...ownClusterReport(stored, facts) };
-    const next = await this.#decide(planMerger({ own, ...pass.observed }), stored);
+    const next = await this.#decide(planMerge({ own, ...pass.observed }), stored);
     await others.announce(ownClusterReport({ ...stored, decision: next }, facts));
     await this.#setStatus(statusOf({ own, decision: next, discovered, use }));
-    if (next?.kind === "dissolved") await others.dissolve(next.other, !stored.isDissolveRequested);
+    if (next?.kind === "dissolved") await others.dissolve(next.other, !stored.isAbandoned);
   }
 
-  async #checkUsage({ decision, isDissolveRequested }: StoredMergeState): Promise<string | undefined> {
+  async #checkUsage({ decision, isAbandoned }: StoredMergeState): Promise<string | undefined> {
     const { clock, detectUsage } = this.#options;
-    if (isDissolveRequested) return undefined;
+    if (isAbandoned) return undefined;
     const isFresh = this.#lastUsage !== undefined && clock.now() - this.#lastUsage.at < USAGE_CACHE_MS;
     if (!isFresh || decision?.kind === "yields") {
       // An unreachable API may hold user data and may never recover, so count it as usage instead of waiting.
@@ -131,7 +131,7 @@ export class MergeController {
   }
 
   /** Stores the step's decision and returns it. Returns the previous decision if another writer was first. */
-  async #decide(step: MergerStep, stored: StoredMergeState): Promise<MergerDecision | undefined> {
+  async #decide(step: MergeStep, stored: StoredMergeState): Promise<MergeDecision | undefined> {
     if (step.kind === "wait") return stored.decision;
     const { object, rng, logger } = this.#options;
     const next = mergeDecisionOf(step, toHex(rng.bytes(8)));
@@ -141,7 +141,7 @@ export class MergeController {
   }
 
   /** Rewriting the decision removes the request. */
-  async #dropDissolveRequest(decision: MergerDecision | undefined): Promise<void> {
+  async #dropAbandonRequest(decision: MergeDecision | undefined): Promise<void> {
     const { object, logger } = this.#options;
     if (await object.decide(decision))
       logger.warn("not dissolving this cluster, because no other cluster has reported its state");
@@ -156,14 +156,14 @@ export class MergeController {
 
 function statusOf(seen: {
   readonly own: ClusterReportPayload;
-  readonly decision: MergerDecision | undefined;
+  readonly decision: MergeDecision | undefined;
   readonly discovered: readonly OtherCluster[];
   readonly use: string | undefined;
 }): MergeStatus {
   const { own, decision, discovered, use } = seen;
   if (decision?.kind === "yields") return { kind: "yields", other: decision.other };
-  if (decision?.kind === "dissolved") return { kind: "dissolves", other: decision.other };
-  const rival = discovered.find(({ standing }) => standing?.isInUse === true);
+  if (decision?.kind === "dissolved") return { kind: "merges", other: decision.other };
+  const rival = discovered.find(({ standing: report }) => report?.isInUse === true);
   if (rival && use !== undefined) return { kind: "both-in-use", other: rival.clusterId, use };
   const [first] = discovered;
   if (!first) return { kind: "alone" };
@@ -171,12 +171,12 @@ function statusOf(seen: {
     ({ clusterId }) => decision?.kind === "stays" && decision.other === clusterId,
   );
   if (taken) return { kind: "takes-in", other: taken.clusterId };
-  for (const { clusterId, standing } of discovered) {
-    const host = standing && mergeBlocker(own, standing);
+  for (const { clusterId, standing: report } of discovered) {
+    const host = report && mergeBlocker(own, report);
     if (host !== undefined) return { kind: "barred", other: clusterId, host };
   }
-  const unresponsive = discovered.find(({ standing }) => standing === undefined);
+  const unresponsive = discovered.find(({ standing: report }) => report === undefined);
   return unresponsive
-    ? { kind: "silent", other: unresponsive.clusterId }
+    ? { kind: "unresponsive", other: unresponsive.clusterId }
     : { kind: "meets", other: first.clusterId };
 }

@@ -19,7 +19,7 @@ export interface CreateMergeControllerOptions extends Omit<
 }
 
 /** Transient or uninteresting states, for which no Event is recorded. */
-const UNREPORTED: readonly MergeStatus["kind"][] = ["alone", "silent", "meets"];
+const UNREPORTED: readonly MergeStatus["kind"][] = ["alone", "unresponsive", "meets"];
 
 /** Creates the merge controller with this server's API client. */
 export function createMergeController({

@@ -17,7 +17,7 @@ export function describeMergeStatus(status: MergeStatus): MergeDescription {
         reason: "Meeting",
         message: `cluster ${status.other} has the same join key; the two clusters are deciding which one remains`,
       };
-    case "silent":
+    case "unresponsive":
       return {
         reason: "OtherSilent",
         message:
@@ -49,7 +49,7 @@ export function describeMergeStatus(status: MergeStatus): MergeDescription {
           "this cluster is unused or an administrator dissolved it: it accepts nothing new and is merging into cluster " +
           `${status.other}, which has the same join key`,
       };
-    case "dissolves":
+    case "merges":
       return {
         reason: "ClusterDissolves",
         message: `this cluster is dissolved; its nodes are joining cluster ${status.other}`,

@@ -1,4 +1,4 @@
-import { MergerDecision } from "@cluster-os/admission";
+import { MergeDecision } from "@cluster-os/admission";
 import {
   ABANDONED_ANNOTATION,
   MANAGED_BY,
@@ -31,16 +31,16 @@ export class MergeStateObject {
     if (!found) throw new Error(`${MERGER_OBJECT} is missing although it was just created`);
     this.#read = found;
     return {
-      decision: MergerDecision.safeParse(found.data).data,
-      isDissolveRequested: found.metadata.annotations?.[ABANDONED_ANNOTATION] !== undefined,
+      decision: MergeDecision.safeParse(found.data).data,
+      isAbandoned: found.metadata.annotations?.[ABANDONED_ANNOTATION] !== undefined,
     };
   }
 
   /**
-   * Replaces the decision. Returns false if the object has changed since it was read. An administrator's request to dissolve is
+   * Replaces the decision. Returns false if the object has changed since it was read. An administrator's request to abandon the cluster is
    * retained as long as the cluster yields.
    */
-  async decide(decision: MergerDecision | undefined): Promise<boolean> {
+  async decide(decision: MergeDecision | undefined): Promise<boolean> {
     const read = this.#read;
     if (!read) throw new Error("the merge state must be read before a merge is decided");
     const { metadata, data } = toObject(decision, read.metadata);
@@ -52,7 +52,7 @@ export class MergeStateObject {
 }
 
 function toObject(
-  decision: MergerDecision | undefined,
+  decision: MergeDecision | undefined,
   { labels = {}, annotations = {}, ...metadata }: Partial<ConfigMap["metadata"]>,
 ): ConfigMap {
   const { [MERGER_FROZEN_LABEL]: _label, ...others } = labels;

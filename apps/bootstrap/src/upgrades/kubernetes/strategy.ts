@@ -8,7 +8,7 @@ import type { StoredUpgrade } from "./upgrade-object.ts";
 
 /** The time within which a restarted kubelet has to report its new version. */
 const KUBELET_MS = 180_000;
-const SILENT_KUBELET =
+const UNRESPONSIVE_KUBELET =
   "its kubelet was started but has not reported to Kubernetes; run journalctl --unit kubelet on that node";
 
 /** A node as the cluster's state describes it, without its reported upgrade progress. */
@@ -48,7 +48,7 @@ function stopOnFailure(
     // A started kubelet is not necessarily running. Once it reports its version to Kubernetes, the node gets no further orders.
     const isStarted = part === "kubelet" && response?.state === "done";
     if (isStarted && hasLasted(`${rollout.ask} ${name}`, timeouts.ms(KUBELET_MS)))
-      return { change: { problem: `${name}: ${SILENT_KUBELET}` } };
+      return { change: { problem: `${name}: ${UNRESPONSIVE_KUBELET}` } };
   }
   return {};
 }

@@ -35,10 +35,10 @@ export function conditionsToKeep({ conditions }: ReleaseNode): string[] {
   return ["Ready", ...CHECKED_CONDITIONS.filter((type) => conditions.includes(type))];
 }
 
-export function lostCondition(node: ReleaseNode, kept: readonly string[]): string | undefined {
+export function failedCondition(node: ReleaseNode, kept: readonly string[]): string | undefined {
   if (!node.isAlive) return "its gossip does not reach the leader";
-  const lost = kept.find((type) => !node.conditions.includes(type));
-  return lost && `its condition ${lost} is not True`;
+  const failed = kept.find((type) => !node.conditions.includes(type));
+  return failed && `its condition ${failed} is not True`;
 }
 
 /** Whether a job runs on the node or could still start there. True while slurmctld does not respond. */

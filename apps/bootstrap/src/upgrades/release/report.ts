@@ -13,7 +13,7 @@ import {
 } from "./protocol.ts";
 
 /** How often a node may fail to respond in a dry run. */
-const MAX_SILENT_POLLS = 5;
+const MAX_MISSED_POLLS = 5;
 
 type NodeReport = ReleaseReport["nodes"][number];
 
@@ -65,7 +65,7 @@ export async function dryRun(
   const release = { ...update, apt: { ...update.apt, isDryRun: true } };
   const order: ReleaseOrder = { action: "prepare", release, holders: [], isDrained: false };
   const query = async (node: ReleaseNode): Promise<NodeProgress> => {
-    for (let missed = 0; missed < MAX_SILENT_POLLS; await pause()) {
+    for (let missed = 0; missed < MAX_MISSED_POLLS; await pause()) {
       const response = await driver.order(node, order);
       if (!response) missed += 1;
       else if (response.state !== "working") return response;

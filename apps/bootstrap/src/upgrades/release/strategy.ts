@@ -13,7 +13,7 @@ import {
   conditionsToKeep,
   inUpgradeOrder,
   isIncluded,
-  lostCondition,
+  failedCondition,
   settleSeconds,
   stallRejection,
   unhealthyNode,
@@ -154,9 +154,9 @@ function install(pass: ReleasePass, slot: CurrentNode, node: ReleaseNode): Relea
     return { change: { ...upgrading(`${name}: ${activityOf(response)}`), turn: { ...slot, problem } } };
   };
   // The lock of a server that does not come back has to expire, or no node could replace it.
-  const isLost = !isAlive && hasLasted(`${name} is away`, rollout.release.timeoutSeconds * 1000);
+  const hasFailed = !isAlive && hasLasted(`${name} is away`, rollout.release.timeoutSeconds * 1000);
   return {
-    lock: role === "server" && !isLost ? node : undefined,
+    lock: role === "server" && !hasFailed ? node : undefined,
     send: order(pass, "install", [node]),
     next,
   };
@@ -171,7 +171,7 @@ async function evaluateTrial(
   const { rollout, cluster, hasLasted, timeouts } = pass;
   const problem =
     trial.problem ??
-    lostCondition(node, slot.conditions ?? []) ??
+    failedCondition(node, slot.conditions ?? []) ??
     (node.role === "server" ? await cluster.controlPlaneProblem() : undefined);
   const process = `${rollout.release.id} ${node.name} ${trial.startedAt}`;
   const hasPassed = problem === undefined && hasLasted(process, settleSeconds(timeouts) * 1000);

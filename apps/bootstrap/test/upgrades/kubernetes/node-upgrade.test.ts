@@ -182,18 +182,18 @@ describe("a Kubernetes upgrade of this node", () => {
   });
 
   it("tries the upgrade three times while it keeps the slot, and reports the failure until a new request", async () => {
-    failure = new Error("the API server does not answer");
+    failure = new Error("the API server does not respond");
     await prepared();
     await upgrade.round(true, signal);
     await upgrade.round(true, signal);
-    expect(await progress()).to.equal("working: retrying: the API server does not answer");
+    expect(await progress()).to.equal("working: retrying: the API server does not respond");
     expect(calls).not.to.include("released");
     await upgrade.round(true, signal);
     expect(count("upgraded control-plane")).to.equal(3);
     expect(calls.at(-1)).to.equal("released");
     failure = undefined;
     for (let poll = 0; poll < 2; poll += 1)
-      expect(await progress()).to.equal("failed: the API server does not answer");
+      expect(await progress()).to.equal("failed: the API server does not respond");
     await until("working: waiting for other nodes", { ask: "tomorrow" });
     await upgrade.round(true, signal);
     expect(await progress({ ask: "tomorrow" })).to.include("done");

@@ -37,12 +37,19 @@ describe("the leader of a Kubernetes upgrade", () => {
     if (part === "kubelet") nodes[rank - 1] = { ...nodes[rank - 1]!, version: NEW };
     return { state: "done", what: NEW };
   };
-  const refuse = (): never => expect.fail("a Kubernetes upgrade takes no node out of service");
+  const unexpected = (): never => expect.fail("a Kubernetes upgrade takes no node out of service");
   const cluster: RolloutCluster = {
     controlPlaneProblem: () => Promise.resolve(controlPlaneProblem),
     pause: () => undefined,
     record: async (event) => void recorded.push(event),
-    ...{ storage: refuse, monitors: refuse, setCordon: refuse, evict: refuse, lock: refuse, unlock: refuse },
+    ...{
+      storage: unexpected,
+      monitors: unexpected,
+      setCordon: unexpected,
+      evict: unexpected,
+      lock: unexpected,
+      unlock: unexpected,
+    },
   };
   const rolloutOf = (rank: number) => {
     const driver = new RolloutDriver(KUBERNETES, {

@@ -67,7 +67,7 @@ describe("Debian updates, with real apt and dpkg and a signed mirror", function 
   const offer = async (...packages: TestPackage[]) => mirror.offer(await system.buildAll(packages));
   const plan = async (apt: Update["apt"] = { mirror: mirror.url }) =>
     installer.check(await installer.download({ ...apt, isDryRun: true }), { debian: true });
-  const refusal = (apt?: Update["apt"]) => plan(apt).then(() => "accepted", String);
+  const rejection = (apt?: Update["apt"]) => plan(apt).then(() => "accepted", String);
   const start = async (timeoutSeconds = 120, apt: Update["apt"] = { mirror: mirror.url }) =>
     installer.start(await installer.download(apt), { id: String(++attempts), debian: true, timeoutSeconds });
   const supervise = () => system.run("sh", "/var/lib/cluster-os/upgrade-attempt-1/upgrade-node", "supervise");
@@ -85,11 +85,11 @@ describe("Debian updates, with real apt and dpkg and a signed mirror", function 
     await system.run("rm", "/run/cluster-os-upgrade-reboot");
     await system.write({ "running-kernel": version });
   };
-  const inTrial = async (act: () => Promise<void>) => {
+  const inTrial = async (action: () => Promise<void>) => {
     const isTrial = async () => ["trial", "failed"].includes((await installer.attempt())?.phase ?? "");
     await Promise.all([
       supervise(),
-      waitFor(isTrial, { what: "the trial", timeoutMs: 120_000, everyMs: 100 }).then(act),
+      waitFor(isTrial, { what: "the trial", timeoutMs: 120_000, everyMs: 100 }).then(action),
     ]);
   };
 
@@ -134,19 +134,19 @@ describe("Debian updates, with real apt and dpkg and a signed mirror", function 
   });
 
   it("never takes a missing source, index or signature for being up to date", async () => {
-    expect(await refusal({})).to.contain("no apt source");
+    expect(await rejection({})).to.contain("no apt source");
     await offer(deb("tool", "2"));
     for (const [path, file] of mirror.files)
       if (path.endsWith(".deb")) mirror.files.set(path, Buffer.alloc(file.length));
     expect(await start().catch(String)).to.contain("cannot download the updates");
     mirror.files.delete("debian-security/dists/trixie-security/main/binary-amd64/Packages");
-    expect(await refusal()).to.contain("cannot read the package lists");
+    expect(await rejection()).to.contain("cannot read the package lists");
     await offer(deb("tool", "2"));
     await system.run("rm", "/etc/apt/trusted.gpg.d/mirror.asc");
-    expect(await refusal()).to.contain("is not signed");
+    expect(await rejection()).to.contain("is not signed");
     const stopped = await startMirror();
     await stopped.stop();
-    expect(await refusal({ mirror: stopped.url })).to.contain("cannot read the package lists");
+    expect(await rejection({ mirror: stopped.url })).to.contain("cannot read the package lists");
   });
 
   it("reboots for a package that a service has mapped, but not for Ceph or a job's library", async () => {
@@ -231,16 +231,16 @@ describe("Debian updates, with real apt and dpkg and a signed mirror", function 
     const ofImage = (await system.run(`/${NVIDIA_DRIVER}`, "packages")).stdout.split("\n");
     expect(ofImage).to.have.members(["linux-image-amd64", ...driverPackages("nvidia", "amd64")]);
     await offer(deb("tool", "1"));
-    expect(await refusal(apt)).to.contain("no NVIDIA card");
+    expect(await rejection(apt)).to.contain("no NVIDIA card");
     await system.write(card("0000:02:00.0", "0x2b85"));
-    expect(await refusal(apt)).to.contain("too new");
+    expect(await rejection(apt)).to.contain("too new");
     await system.write(card("0000:01:00.0", "0x2204"));
-    expect(await refusal(apt)).to.contain("install linux-image-amd64");
+    expect(await rejection(apt)).to.contain("install linux-image-amd64");
     await system.install(kernel("6.9"));
     await system.write({ [SECURE_BOOT]: "\x06\0\0\0\x01" });
-    expect(await refusal(apt)).to.contain("gpu enroll-key");
+    expect(await rejection(apt)).to.contain("gpu enroll-key");
     await system.run("rm", `/${SECURE_BOOT}`);
-    expect(await refusal(apt)).to.contain("must offer Debian's contrib and non-free");
+    expect(await rejection(apt)).to.contain("must offer Debian's contrib and non-free");
     await mirror.publish("debian/dists/trixie", await system.buildAll(packages), "non-free");
     await start(120, apt);
     await supervise();

@@ -151,7 +151,7 @@ describe("Debian updates between a server and a worker", () => {
     expect([await cancel(SERVER, WORKER), await cancel(SERVER)]).to.deep.equal(["done", "none"]);
   });
 
-  it("refuses a bundle that lacks a node's architecture, and starts nothing", async () => {
+  it("rejects a bundle that lacks a node's architecture, and starts nothing", async () => {
     const request = (confirmed: boolean) => server.requestBundle({ bundle: import.meta.filename, confirmed });
     architectures = ["amd64"];
     expect(await request(true).catch(String))
@@ -162,7 +162,7 @@ describe("Debian updates between a server and a worker", () => {
     expect(await request(false)).to.include({ state: "planned" });
   });
 
-  it("refuses an unknown node and a second request", async () => {
+  it("rejects an unknown node and a second request", async () => {
     const request = (nodes: string[]) => server.requestUpdate({ confirmed: true, nodes });
     expect(await request(["n-x"]).catch(String)).to.include("n-x is not an online node");
     expect((await request([nodeName(WORKER)])).nodes).to.have.length(1);

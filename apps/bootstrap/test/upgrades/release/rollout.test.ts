@@ -54,7 +54,7 @@ describe("the rollout of a release", () => {
   });
 
   for (const [defect, what] of [
-    ["silent", "w4: rolled back (last seen: its bootstrap does not respond)"],
+    ["unresponsive", "w4: rolled back (last seen: its bootstrap does not respond)"],
     ["crashing", "w4: rolled back"],
     ["no GPU", "last seen: a GPU is gone"],
     ["no SLURM", "SlurmRegistered is not True"],

@@ -40,7 +40,7 @@ class SimulatedNode implements ReleaseNode {
   heldBack: string[] = [];
   rejection: string | undefined;
   /** What is wrong with the new release on this node. */
-  defect: "silent" | "crashing" | "no SLURM" | "no GPU" | undefined;
+  defect: "unresponsive" | "crashing" | "no SLURM" | "no GPU" | undefined;
   attempt: InstallAttempt | undefined;
   bootstrap: NodeUpgrade;
   #deadline = 0;
@@ -201,7 +201,7 @@ export class SimulatedCluster {
       pause: () => this.pause,
       order: async ({ name }, order) => {
         const { isAlive, symptom, bootstrap } = this.node(name);
-        return isAlive && symptom !== "silent" ? bootstrap.order(order) : undefined;
+        return isAlive && symptom !== "unresponsive" ? bootstrap.order(order) : undefined;
       },
       storage: async () => () => ({ verdict: this.storage, reason: "storage needs it" }),
       setCordon: async (name, isCordoned) => void this.cordoned[isCordoned ? "add" : "delete"](name),

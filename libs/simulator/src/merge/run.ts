@@ -2,7 +2,7 @@ import {
   mergeDecisionOf,
   MergePasses,
   ownClusterReport,
-  planMerger,
+  planMerge,
   type NodeProtocolEffect,
 } from "@cluster-os/formation";
 import {
@@ -25,7 +25,7 @@ import { Timeline } from "../timeline.ts";
 import { Trace } from "../trace.ts";
 import { ModelApi } from "./model-api.ts";
 
-export interface MergerRunOptions {
+export interface MergeRunOptions {
   readonly seed: number;
   /** The number of nodes on each side, at least two. The sides boot partitioned from each other. */
   readonly sides: readonly [number, number];
@@ -34,10 +34,10 @@ export interface MergerRunOptions {
   /** Whether to inject crashes, partitions and user activity during the merge. Defaults to false. */
   readonly isDisturbed?: boolean;
   /** Tests substitute a broken planner to show that the bug is detected. */
-  readonly plan?: typeof planMerger;
+  readonly plan?: typeof planMerge;
 }
 
-export interface MergerRunReport {
+export interface MergeRunReport {
   /** The number of remaining clusters. */
   readonly clusters: number;
   /** Virtual time from the last fault until the clusters have settled. */
@@ -54,10 +54,10 @@ const QUIET_MS = 60_000;
 
 /**
  * Simulates two partitioned sides without `expect` that each bootstrap a cluster and are then connected.
- * Throws a SimulationError if a node is in two clusters or bootstraps again, if the clusters dissolve into
- * each other, if a cluster in use dissolves, or if a redundant empty cluster remains.
+ * Throws a SimulationError if a node is in two clusters or bootstraps again, if the clusters merge into
+ * each other, if a cluster in use merges into another, or if a redundant empty cluster remains.
  */
-export function simulateMerger(options: MergerRunOptions): MergerRunReport {
+export function simulateMerge(options: MergeRunOptions): MergeRunReport {
   installFastCrypto();
   const mergeRun = new MergeRun(options);
   try {
@@ -70,20 +70,20 @@ export function simulateMerger(options: MergerRunOptions): MergerRunReport {
 
 class MergeRun {
   readonly trace = new Trace();
-  readonly #options: MergerRunOptions;
+  readonly #options: MergeRunOptions;
   readonly #rng: Rng;
   readonly #timeline = new Timeline();
   readonly #fleet = new Fleet();
   readonly #network: SimulatedNetwork;
   readonly #runner: NodeRunner;
   readonly #apis = new Map<string, ModelApi>();
-  /** The nodes that are resetting after their cluster dissolved, each with its start count at that time. */
+  /** The nodes that are resetting after their cluster merged, each with its start count at that time. */
   readonly #resetting = new Map<SimulatedNode, number>();
   /** The merge state of each server that has led, and the start of its process and the time at which it last did. */
   readonly #leaders = new Map<SimulatedNode, { passes: MergePasses; starts: number; ledAt: Instant }>();
   #crashes = 0;
 
-  constructor(options: MergerRunOptions) {
+  constructor(options: MergeRunOptions) {
     this.#options = options;
     this.#rng = seededRng(options.seed);
     this.#network = new SimulatedNetwork(this.#rng, { loss: 0.01, duplication: 0.02, delayMs: [0.2, 40] });
@@ -102,7 +102,7 @@ class MergeRun {
       this.#fleet.add(new SimulatedNode({ seed: options.seed, number, expect: undefined, seeds: [] }));
   }
 
-  run(): MergerRunReport {
+  run(): MergeRunReport {
     const { sides, isUsed, isDisturbed = false } = this.#options;
     const all = this.#fleet.all;
     const halves = [all.slice(0, sides[0]), all.slice(sides[0])] as const;
@@ -189,7 +189,7 @@ class MergeRun {
     if (pass.kind !== "plan") return;
     const { clusterId, isInUse } = api;
     const facts = { isInUse, nodes: protocol.roster?.entries().length ?? 0, needsApproval: false };
-    const { plan = planMerger } = this.#options;
+    const { plan = planMerge } = this.#options;
     const step = plan({ own: { clusterId, ...ownClusterReport(stored, facts) }, ...pass.observed });
     this.#timeline.after(3_000 * this.#rng.fraction() ** 3, () => {
       if (server.starts !== starts || !this.#hasQuorum(server)) return;
@@ -220,7 +220,7 @@ class MergeRun {
 
   #checkNoCycle(): void {
     if (this.#apis.size > 0 && this.#living().length === 0)
-      throw new Error("clusters dissolved into each other");
+      throw new Error("clusters merged into each other");
   }
 
   #hasQuorum(node: SimulatedNode): boolean {
@@ -258,7 +258,7 @@ class MergeRun {
     }
   }
 
-  /** Checks that a node changes clusters only after its own has dissolved, and bootstraps at most once. */
+  /** Checks that a node changes clusters only after its own has merged into another, and bootstraps at most once. */
   #enter(node: SimulatedNode, clusterId: string): void {
     const home = node.homeId === undefined ? undefined : this.#apis.get(node.homeId);
     if (home && home.clusterId !== clusterId && home.decision?.kind !== "dissolved")
@@ -284,7 +284,7 @@ class MergeRun {
   /** Resets the node's Kubernetes, which takes a while, and then restarts the process without a cluster. */
   #end(node: SimulatedNode): void {
     const { starts } = node;
-    this.#note(node.number, "learns that its cluster has dissolved");
+    this.#note(node.number, "learns that its cluster has merged into another");
     this.#resetting.set(node, starts);
     this.#timeline.after(2_000 + 20_000 * this.#rng.fraction(), () => {
       if (node.starts !== starts || !node.isUp) return;

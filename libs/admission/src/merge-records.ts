@@ -5,18 +5,18 @@ import { Bytes, ClusterId } from "./fields.ts";
 import { openGenesis, type Genesis } from "./genesis.ts";
 
 /** 16 hexadecimal digits that identify one merge decision of a cluster. */
-export const MergerDecisionId = z.string().regex(/^[0-9a-f]{16}$/);
+export const MergeDecisionId = z.string().regex(/^[0-9a-f]{16}$/);
 
 /** The state of a merge with another cluster, as stored in etcd. */
-export const MergerDecision = z.discriminatedUnion("kind", [
-  /** The cluster accepts nothing new, and dissolves into the other one once that agrees. */
-  z.object({ kind: z.literal("yields"), id: MergerDecisionId, other: ClusterId }),
+export const MergeDecision = z.discriminatedUnion("kind", [
+  /** The cluster accepts nothing new, and merges into the other one once that agrees. */
+  z.object({ kind: z.literal("yields"), id: MergeDecisionId, other: ClusterId }),
   /** The cluster stays and accepts the other one's nodes. `answers` is the other cluster's decision ID. */
-  z.object({ kind: z.literal("stays"), id: MergerDecisionId, other: ClusterId, answers: MergerDecisionId }),
-  /** The cluster has dissolved. This state is final. */
-  z.object({ kind: z.literal("dissolved"), id: MergerDecisionId, other: ClusterId }),
+  z.object({ kind: z.literal("stays"), id: MergeDecisionId, other: ClusterId, answers: MergeDecisionId }),
+  /** The cluster has merged into the other one. This state is final. */
+  z.object({ kind: z.literal("dissolved"), id: MergeDecisionId, other: ClusterId }),
 ]);
-export type MergerDecision = z.infer<typeof MergerDecision>;
+export type MergeDecision = z.infer<typeof MergeDecision>;
 
 /**
  * A cluster's status report to another cluster with the same join key. Only a node that reaches etcd issues it. Record
@@ -28,17 +28,17 @@ export const ClusterReportPayload = z.object({
   isInUse: z.boolean(),
   /** The number of admitted nodes. */
   nodes: z.int().min(0),
-  decision: MergerDecision.optional(),
+  decision: MergeDecision.optional(),
   /** An administrator must approve each joining node. If absent, any holder of the join key is admitted. */
   needsApproval: z.literal(true).optional(),
 });
 export type ClusterReportPayload = z.infer<typeof ClusterReportPayload>;
 
-/** This cluster has dissolved, and its members join the other one. */
+/** The dissolution record: this cluster has merged into another, which its members join. */
 export const DissolutionPayload = z.object({
   clusterId: ClusterId,
   into: ClusterId,
-  /** It dissolved automatically. Absent if an administrator dissolved it, and in records of earlier releases. */
+  /** It merged automatically. Absent if an administrator abandoned it, and in records of earlier releases. */
   wasUnused: z.literal(true).optional(),
 });
 export type DissolutionPayload = z.infer<typeof DissolutionPayload>;

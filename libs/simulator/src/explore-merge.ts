@@ -1,27 +1,27 @@
 /**
  * Simulates many runs of two clusters that meet:
  *
- *     npx nx run simulator:explore-merger -- --seeds 200 [--from 1]
+ *     npx nx run simulator:explore-merge -- --seeds 200 [--from 1]
  *
  * Every second run adds crashes, partitions and user activity. Prints the seed and last events of each failed
  * run, and exits with 1 if there is one.
  */
 import { describeError } from "@cluster-os/std";
 import { readArguments } from "@cluster-os/std/drivers";
-import { simulateMerger, type MergerRunReport } from "./merger/run.ts";
+import { simulateMerge, type MergeRunReport } from "./merge/run.ts";
 
 const { values } = readArguments({
   options: { seeds: { type: "string", default: "100" }, from: { type: "string", default: "1" } },
 });
 const [count, first] = [Number(values.seeds), Number(values.from)];
-const reports: MergerRunReport[] = [];
+const reports: MergeRunReport[] = [];
 let failures = 0;
 for (let seed = first; seed < first + count; seed += 1) {
   // Each bit of the seed selects one option, so that a range of seeds covers all combinations.
   const chosen = (bit: number): boolean => (seed & (1 << bit)) !== 0;
   const sides = [chosen(3) ? 3 : 2, chosen(4) ? 3 : 2] as const;
   try {
-    reports.push(simulateMerger({ seed, sides, isUsed: [chosen(1), chosen(2)], isDisturbed: chosen(0) }));
+    reports.push(simulateMerge({ seed, sides, isUsed: [chosen(1), chosen(2)], isDisturbed: chosen(0) }));
   } catch (error) {
     failures += 1;
     console.error(describeError(error));

@@ -1,32 +1,32 @@
-import type { MergerDecision, ClusterReportPayload } from "@cluster-os/admission";
+import type { MergeDecision, ClusterReportPayload } from "@cluster-os/admission";
 import { expect } from "chai";
 import fc from "fast-check";
-import { mergeBlocker, compareClusterReports, planMerger, type MergerStep } from "../src/index.ts";
+import { mergeBlocker, compareClusterReports, planMerge, type MergeStep } from "../src/index.ts";
 
 const [A, B, C] = ["a", "b", "c"].map((digit) => digit.repeat(32)) as [string, string, string];
 const id = (digit: string): string => digit.repeat(16);
 
-function cluster(clusterId: string, standing: Partial<ClusterReportPayload> = {}): ClusterReportPayload {
-  return { clusterId, isInUse: false, nodes: 2, ...standing };
+function cluster(clusterId: string, report: Partial<ClusterReportPayload> = {}): ClusterReportPayload {
+  return { clusterId, isInUse: false, nodes: 2, ...report };
 }
-const yields = (other: string, number = "1"): { decision: MergerDecision } => ({
+const yields = (other: string, number = "1"): { decision: MergeDecision } => ({
   decision: { kind: "yields", id: id(number), other },
 });
-const stays = (other: string, answers = "1"): { decision: MergerDecision } => ({
+const stays = (other: string, answers = "1"): { decision: MergeDecision } => ({
   decision: { kind: "stays", id: id("9"), other, answers: id(answers) },
 });
-const dissolved = (other: string): { decision: MergerDecision } => ({
+const dissolved = (other: string): { decision: MergeDecision } => ({
   decision: { kind: "dissolved", id: id("8"), other },
 });
 const USED = { isInUse: true };
 const NEEDS_APPROVAL = { needsApproval: true } as const;
 
-describe("planMerger", () => {
+describe("planMerge", () => {
   const cases: readonly (readonly [
     what: string,
     own: ClusterReportPayload,
     others: readonly ClusterReportPayload[],
-    step: MergerStep,
+    step: MergeStep,
     isSettled?: boolean,
   ])[] = [
     ["no other cluster is visible", cluster(A), [], { kind: "wait" }],
@@ -38,7 +38,7 @@ describe("planMerger", () => {
     ["both are empty and as large, its ID is higher", cluster(B), [cluster(A)], { kind: "yield", to: A }],
     ["both are empty and as large, its ID is lower", cluster(A), [cluster(B)], { kind: "wait" }],
     ["of two others one is in use", cluster(A), [cluster(B), cluster(C, USED)], { kind: "yield", to: C }],
-    ["the other one has dissolved", cluster(B), [cluster(A, dissolved(C))], { kind: "wait" }],
+    ["the other one has merged", cluster(B), [cluster(A, dissolved(C))], { kind: "wait" }],
     [
       "the other one yields to it",
       cluster(A),
@@ -86,7 +86,7 @@ describe("planMerger", () => {
       { kind: "resume" },
     ],
     ["the other one is no longer visible", cluster(B, yields(A)), [], { kind: "resume" }],
-    ["it has dissolved", cluster(B, dissolved(A)), [cluster(A)], { kind: "wait" }],
+    ["it has merged", cluster(B, dissolved(A)), [cluster(A)], { kind: "wait" }],
     [
       "the other one requires approval",
       cluster(B),
@@ -114,12 +114,12 @@ describe("planMerger", () => {
   ];
   for (const [what, own, others, step, isSettled = true] of cases)
     it(`${what}: ${step.kind}`, () => {
-      expect(planMerger({ own, others, isSettled, isGivenUp: false })).to.deep.equal(step);
+      expect(planMerge({ own, others, isSettled, isGivenUp: false })).to.deep.equal(step);
     });
 
   it("an administrator abandons it for a cluster that requires approval: yield", () => {
     const own = cluster(A, { nodes: 0 });
-    const step = planMerger({ own, others: [cluster(B, NEEDS_APPROVAL)], isSettled: true, isGivenUp: true });
+    const step = planMerge({ own, others: [cluster(B, NEEDS_APPROVAL)], isSettled: true, isGivenUp: true });
     expect(step).to.deep.equal({ kind: "yield", to: B });
   });
 
@@ -156,7 +156,7 @@ class Model {
   #ids = 0;
 
   constructor(initial: readonly Partial<ClusterReportPayload>[]) {
-    this.clusters = initial.map((standing, at) => cluster("abcd"[at]!.repeat(32), standing));
+    this.clusters = initial.map((report, at) => cluster("abcd"[at]!.repeat(32), report));
     this.#reports = initial.map(() => []);
   }
 
@@ -187,29 +187,29 @@ class Model {
     if (decision?.kind === "yields") this.#settled.add(decision.id);
   }
 
-  act(at: number): void {
+  reconcile(at: number): void {
     const own = this.clusters[at]!;
     const isSettled = this.#settled.has(own.decision?.id ?? "");
-    const step = planMerger({ own, others: this.#reports[at]!, isSettled, isGivenUp: false });
+    const step = planMerge({ own, others: this.#reports[at]!, isSettled, isGivenUp: false });
     const decision = this.#decisionOf(step);
-    if (step.kind === "dissolve") expect(own.isInUse, "a cluster in use dissolves").to.equal(false);
+    if (step.kind === "dissolve") expect(own.isInUse, "a cluster in use merges into another").to.equal(false);
     if (step.kind !== "wait") this.clusters[at] = { ...own, decision };
   }
 
-  /** Whether every chain of dissolved clusters ends at a live one. */
+  /** Whether every chain of merged clusters ends at a live one. */
   get endsSomewhere(): boolean {
     return this.clusters.every((first) => {
       let at: ClusterReportPayload | undefined = first;
       for (let steps = 0; at?.decision?.kind === "dissolved"; steps += 1) {
         if (steps > this.clusters.length) return false;
-        const { other }: MergerDecision = at.decision;
+        const { other }: MergeDecision = at.decision;
         at = this.clusters.find(({ clusterId }) => clusterId === other);
       }
       return at !== undefined;
     });
   }
 
-  #decisionOf(step: MergerStep): MergerDecision | undefined {
+  #decisionOf(step: MergeStep): MergeDecision | undefined {
     this.#ids += 1;
     const decisionId = { id: String(this.#ids).padStart(16, "0") };
     switch (step.kind) {
@@ -229,29 +229,30 @@ describe("clusters with stale reports of each other", () => {
   const at = fc.nat({ max: 3 });
   const events = fc.array(
     fc.oneof(
-      { weight: 4, arbitrary: fc.tuple(fc.constant("hear"), at, at) },
-      { weight: 4, arbitrary: fc.tuple(fc.constant("hear outdated"), at, at) },
-      { weight: 8, arbitrary: fc.tuple(fc.constant("act"), at, at) },
+      { weight: 4, arbitrary: fc.tuple(fc.constant("receive"), at, at) },
+      { weight: 4, arbitrary: fc.tuple(fc.constant("receive outdated"), at, at) },
+      { weight: 8, arbitrary: fc.tuple(fc.constant("reconcile"), at, at) },
       { weight: 4, arbitrary: fc.tuple(fc.constant("settle"), at, at) },
       { weight: 4, arbitrary: fc.tuple(fc.constant("use"), at, at) },
       { weight: 1, arbitrary: fc.tuple(fc.constant("forget"), at, at) },
     ),
     { maxLength: 120, size: "max" },
   );
-  const standing = fc.record({ nodes: fc.integer({ min: 1, max: 2 }), asks: fc.nat({ max: 3 }) });
+  const report = fc.record({ nodes: fc.integer({ min: 1, max: 2 }), approval: fc.nat({ max: 3 }) });
   const standings = fc.array(
-    standing.map(({ nodes, asks }) => ({ nodes, ...(asks === 0 && NEEDS_APPROVAL) })),
+    report.map(({ nodes, approval }) => ({ nodes, ...(approval === 0 && NEEDS_APPROVAL) })),
     { minLength: 2, maxLength: 3 },
   );
 
-  it("never dissolve in a cycle or while in use, and all unneeded ones dissolve once reports are current", () => {
+  it("never merge in a cycle or while in use, and all unneeded ones merge once reports are current", () => {
     fc.assert(
       fc.property(standings, events, (initial, happened) => {
         const model = new Model(initial);
         const position = (number: number): number => number % initial.length;
         for (const [what, one, other] of happened) {
-          if (what.startsWith("hear")) model.deliverReport(position(one), position(other), what !== "hear");
-          else if (what === "act") model.act(position(one));
+          if (what.startsWith("receive"))
+            model.deliverReport(position(one), position(other), what !== "receive");
+          else if (what === "reconcile") model.reconcile(position(one));
           else if (what === "settle") model.settle(position(one));
           else if (what === "use") model.use(position(one), other > 1);
           else model.forget(position(one));
@@ -260,7 +261,7 @@ describe("clusters with stale reports of each other", () => {
         for (let round = 0; round < 20; round += 1)
           for (const to of initial.keys()) {
             for (const from of initial.keys()) model.deliverReport(to, from);
-            model.act(to);
+            model.reconcile(to);
             model.settle(to);
           }
         const living = model.clusters.filter(({ decision }) => decision?.kind !== "dissolved");

@@ -1,4 +1,4 @@
-import type { MergerDecision } from "@cluster-os/admission";
+import type { MergeDecision } from "@cluster-os/admission";
 import { isFrozenBy, type StoredMergeState } from "@cluster-os/formation";
 import type { Instant } from "@cluster-os/std";
 
@@ -13,7 +13,7 @@ export class ModelApi {
   readonly clusterId: string;
   #version = 0;
   #decidedAt: Instant = 0;
-  decision: MergerDecision | undefined;
+  decision: MergeDecision | undefined;
   isInUse = false;
 
   constructor(clusterId: string) {
@@ -27,17 +27,17 @@ export class ModelApi {
   }
 
   read(): StoredMergeState & { readonly version: number } {
-    return { decision: this.decision, isDissolveRequested: false, version: this.#version };
+    return { decision: this.decision, isAbandoned: false, version: this.#version };
   }
 
   /**
    * Stores a decision. Returns false if another server wrote since `version` was read. Throws if a cluster in use
-   * would dissolve.
+   * would merge into another.
    */
-  decide(version: number, decision: MergerDecision | undefined, now: Instant): boolean {
+  decide(version: number, decision: MergeDecision | undefined, now: Instant): boolean {
     if (version !== this.#version) return false;
     if (decision?.kind === "dissolved" && this.isInUse)
-      throw new Error(`${this.clusterId} is in use and dissolves`);
+      throw new Error(`${this.clusterId} is in use and merges into another`);
     this.#version += 1;
     this.#decidedAt = now;
     this.decision = decision;

@@ -1,19 +1,19 @@
-import type { MergerDecision, ClusterReportPayload } from "@cluster-os/admission";
+import type { MergeDecision, ClusterReportPayload } from "@cluster-os/admission";
 import { compareText } from "@cluster-os/std";
 
 /*
- * Merges two clusters that formed while they could not reach each other. An unused cluster dissolves into the
- * other. Each decides in its own etcd and cannot query the other's. So the dissolving cluster first yields
- * under a decision ID, and dissolves only when the other cluster's etcd stores a response to that ID.
+ * Merges two clusters that formed while they could not reach each other. An unused cluster merges into the
+ * other. Each decides in its own etcd and cannot query the other's. So the unused cluster first yields
+ * under a decision ID, and merges only when the other cluster's etcd stores a response to that ID.
  *
- * Clusters never dissolve in a cycle, including two into each other, because each etcd stores only one
- * decision. A cluster that dissolves has yielded as its last decision, and the response was written after
- * that. If the responding cluster also dissolves, it yielded after responding, or the response would have
- * replaced its own yield. So along a chain of dissolved clusters, each yielded later than the previous one.
+ * Clusters never merge in a cycle, including two into each other, because each etcd stores only one
+ * decision. A cluster that merges into another has yielded as its last decision, and the response was written
+ * after that. If the responding cluster also merges, it yielded after responding, or the response would have
+ * replaced its own yield. So along a chain of merged clusters, each yielded later than the previous one.
  * In a cycle, one would have yielded later than itself.
  */
 
-export interface MergerObserved {
+export interface MergeObserved {
   readonly own: ClusterReportPayload;
   /** The recent reports of other clusters with the same join key. A cluster without a report is ignored. */
   readonly others: readonly ClusterReportPayload[];
@@ -23,12 +23,12 @@ export interface MergerObserved {
   readonly isGivenUp: boolean;
 }
 
-export type MergerStep =
+export type MergeStep =
   | { readonly kind: "wait" }
   /** Stop accepting new objects, and request that the other cluster stays. */
   | { readonly kind: "yield"; readonly to: string }
   /** Promise the other cluster that this one stays. */
-  | { readonly kind: "stay"; readonly other: string; readonly answers: MergerDecision["id"] }
+  | { readonly kind: "stay"; readonly other: string; readonly answers: MergeDecision["id"] }
   | { readonly kind: "dissolve"; readonly into: string }
   /** Accept new objects again. */
   | { readonly kind: "resume" };
@@ -36,7 +36,7 @@ export type MergerStep =
 const WAIT = { kind: "wait" } as const;
 
 /** Plans the next step of a merge with other clusters. */
-export function planMerger({ own, others, isSettled, isGivenUp }: MergerObserved): MergerStep {
+export function planMerge({ own, others, isSettled, isGivenUp }: MergeObserved): MergeStep {
   const { decision } = own;
   if (decision?.kind === "dissolved") return WAIT;
   const living = others.filter((other) => other.decision?.kind !== "dissolved");
@@ -50,18 +50,18 @@ export function planMerger({ own, others, isSettled, isGivenUp }: MergerObserved
       ? [{ other: clusterId, answers: request.id }]
       : [],
   );
-  const unanswered = requests.find(
+  const pending = requests.find(
     ({ answers }) => !(decision?.kind === "stays" && decision.answers === answers),
   );
-  if (unanswered) return { kind: "stay", ...unanswered };
+  if (pending) return { kind: "stay", ...pending };
   return decision?.kind === "yields" ? { kind: "resume" } : WAIT;
 }
 
 function planYielding(
-  decision: MergerDecision | undefined,
+  decision: MergeDecision | undefined,
   { clusterId, decision: response }: ClusterReportPayload,
   isSettled: boolean,
-): MergerStep {
+): MergeStep {
   if (decision?.kind !== "yields" || decision.other !== clusterId) return { kind: "yield", to: clusterId };
   const isAgreed = response?.kind === "stays" && response.answers === decision.id;
   return isAgreed && isSettled ? { kind: "dissolve", into: clusterId } : WAIT;
