@@ -19,8 +19,8 @@ import {
 } from "../../support/fingerprints.ts";
 import { unavailableWorkloads, waitForWorkloads } from "../../support/workloads.ts";
 
-/** The time for two passes of every reconcile loop. */
-const TWO_PASSES_MS = 12_000;
+/** The time for the reconcile passes that a restart or an event triggers. Periodic passes are rarer. */
+const SETTLE_MS = 12_000;
 /** Other nodes notice a mesh outage that is longer than this. */
 const MESH_RECOVERY_MS = 10_000;
 const UNIT_DIRECTORY = join(import.meta.dirname, "../../../infra/systemd");
@@ -142,7 +142,7 @@ export function describeDaemons(byRole: () => MachinesByRole, only?: readonly st
       await timed("its mesh is restored", isMeshBack, MESH_RECOVERY_MS);
       await timed("all Ready", () => allReady(machines().length));
       // A node stays Ready until its Lease expires. Let node-agent renew it before the kill.
-      await delay(TWO_PASSES_MS / 2);
+      await delay(SETTLE_MS / 2);
       const pid = await pidOf(machine, unit);
       await machine.run(["kill", "-KILL", pid]);
       await timed(
@@ -166,10 +166,10 @@ export function describeDaemons(byRole: () => MachinesByRole, only?: readonly st
   }
 
   /**
-   * Waits for two passes of every loop, and then expects no logged change and no changed fingerprint except those in `expected`.
+   * Waits for the triggered passes, and then expects no logged change and no changed fingerprint except those in `expected`.
    */
   async function expectNoChanges(since: number, expected: readonly RegExp[]): Promise<void> {
-    await delay(TWO_PASSES_MS);
+    await delay(SETTLE_MS);
     // A pod that became ready later would count as a change in the next test.
     await waitForWorkloads();
     const changes = (await Promise.all(machines().map((one) => changesSince(one, since)))).flat();
@@ -235,7 +235,7 @@ async function pidOf(machine: Machine, unit: string): Promise<string> {
 /**
  * Waits until the cluster is healthy and stable. All conditions must be True, including the clock's, which takes chrony a minute
  * after a start. SLURM's controller and replicas must share one epoch, and every node must know them. Neither that nor any other
- * object may change during two passes of every loop.
+ * object may change during {@link SETTLE_MS}.
  */
 async function waitUntilSettled(): Promise<void> {
   let problems: readonly string[] = ["no check has run yet"];
@@ -246,7 +246,7 @@ async function waitUntilSettled(): Promise<void> {
       problems = [...problemsOf(before), ...(await unavailableWorkloads())];
       if (problems.length > 0) return false;
       const objects = await objectFingerprints();
-      await delay(TWO_PASSES_MS);
+      await delay(SETTLE_MS);
       const after = await clusterNodes();
       problems = [
         ...problemsOf(after),

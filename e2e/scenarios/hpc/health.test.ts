@@ -15,7 +15,7 @@ import { StorageCluster } from "../storage/cluster.ts";
 
 const SPOOL = "/var/lib/slurm/slurmd";
 const FULL = `the disk of ${SPOOL} is full`;
-const PATIENT_MS = 2 * MINUTE_MS;
+const WAIT_MS = 2 * MINUTE_MS;
 
 /** Rank 0 prints the local address of the connection that carried the most data. */
 const BUSIEST_ADDRESS = `
@@ -40,7 +40,7 @@ describe("node health and the MPI network (disruptive)", function () {
   const reasonOf = async ({ name }: LabNode) =>
     /DRAIN[^]*Reason=(.*) \[/.exec(await scontrol("show", "node", name))?.[1];
   const waitForReason = (one: LabNode, reason: string | undefined) =>
-    eventually(reason ?? "resumed", async () => expect(await reasonOf(one)).to.equal(reason), PATIENT_MS);
+    eventually(reason ?? "resumed", async () => expect(await reasonOf(one)).to.equal(reason), WAIT_MS);
   async function asUser(script: string): Promise<string> {
     const { exitCode, stdout, stderr } = await runAs(controller.machine, user, script);
     expect(exitCode, stderr).to.equal(0);
@@ -71,7 +71,7 @@ describe("node health and the MPI network (disruptive)", function () {
     await scontrol("release", job);
     await waitForReason(node, `cluster-os: ${FULL}`);
     expect(await jobState(controller.machine, job)).to.equal("PENDING");
-    expect((await waitForFinding(node.machine.name, "slurm-node-unhealthy", PATIENT_MS)).what).to.equal(FULL);
+    expect((await waitForFinding(node.machine.name, "slurm-node-unhealthy", WAIT_MS)).what).to.equal(FULL);
     expect((await slurmCluster()).status?.drains?.map((drain) => drain.node)).to.include(other.name);
 
     for (const { machine } of [other, node]) await machine.run(["rm", `${SPOOL}/filler`]);
@@ -105,7 +105,7 @@ describe("node health and the MPI network (disruptive)", function () {
             expect((await machine.run(["cat", MPI_NETWORK_PATH])) !== "").to.equal(mpiNetwork !== null);
           expect(await reaches(other.machine, inside), "the port is open").to.equal(mpiNetwork !== null);
         },
-        PATIENT_MS,
+        WAIT_MS,
       );
     };
 
@@ -122,7 +122,7 @@ describe("node health and the MPI network (disruptive)", function () {
     expect(await mpi(`srun ${job}`)).to.be.oneOf(cluster.nodes.map(({ meshAddress }) => meshAddress));
   });
 
-  /** Cuts `cut` off for two minutes, during a job on it and on another node. Returns SLURM's record of the job. */
+  /** Cuts `cut` off for at least two minutes, during a job on it and on another node. Returns SLURM's record of the job. */
   async function runThroughOutage(cut: LabNode, ...options: readonly string[]): Promise<string> {
     await using undo = new AsyncDisposableStack();
     const [, second, observer] = cluster.three(cut);
@@ -140,6 +140,8 @@ describe("node health and the MPI network (disruptive)", function () {
     await timed("and replicated", () => isReplicated(controller.machine, node.machine));
     await cluster.lab.unplug(cut.machine.number);
     await delay(2 * MINUTE_MS);
+    // A new metadata server becomes active only after it has evicted the clients that did not reconnect, which can take longer.
+    await eventually("an active metadata server", () => metadataNode([second, observer]));
     await cluster.lab.heal();
     await eventually(
       "the node is back in service",
@@ -192,7 +194,7 @@ describe("node health and the MPI network (disruptive)", function () {
         const { exitCode, stderr } = await tryLock();
         expect(exitCode, stderr).to.equal(0);
       },
-      PATIENT_MS,
+      WAIT_MS,
     );
   });
 });

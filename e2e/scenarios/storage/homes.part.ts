@@ -49,7 +49,7 @@ export function homes(cluster: StorageCluster): void {
   });
 
   it("the schema rejects invalid names and those of system accounts", async () => {
-    for (const name of ["root", "slurm", "ceph", "systemd-network", "9lives", "a.b", "a".repeat(32)]) {
+    for (const name of ["root", "slurm", "ceph", "systemd-network", "9lives", "ada.", "a".repeat(32)]) {
       const user = {
         apiVersion: "cluster-os.dev/v1alpha1",
         kind: "ClusterUser",
