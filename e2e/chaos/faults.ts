@@ -6,9 +6,9 @@ import type { Fault } from "./schedule.ts";
 
 /** An injected fault. */
 export interface Injected {
-  /** False if the target program does not run on that machine. */
+  /** False if the target daemon does not run on that machine. */
   readonly isHit: boolean;
-  /** Ends the fault. Call it only once. */
+  /** Reverts the fault. Call it only once. */
   readonly undo: () => Promise<void>;
 }
 
@@ -27,12 +27,12 @@ export async function inject(lab: Lab, fault: Fault): Promise<Injected> {
       await lab.partition(fault.sides);
       return { isHit: true, undo: () => lab.heal() };
     case "kill": {
-      const pids = await signalProgram(await machineOf(lab, fault.machine), fault.program, "KILL");
+      const pids = await signalProgram(await machineOf(lab, fault.machine), fault.daemon, "KILL");
       return { isHit: pids.length > 0, undo: () => Promise.resolve() };
     }
     case "freeze": {
       const machine = await machineOf(lab, fault.machine);
-      const pids = await signalProgram(machine, fault.program, "STOP");
+      const pids = await signalProgram(machine, fault.daemon, "STOP");
       return { isHit: pids.length > 0, undo: () => thaw(machine, pids) };
     }
     case "full-disk": {

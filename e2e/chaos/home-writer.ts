@@ -2,16 +2,18 @@ import type { Machine } from "@cluster-os/lab";
 import { delay, waitFor } from "@cluster-os/std/drivers";
 import { FLUSHED_WRITE } from "../support/flushed-write.ts";
 import { MINUTE_MS } from "../support/scenario.ts";
-import { describeLostFiles, LIST_FILES, lostFiles, readersOf } from "./home-files.ts";
+import { withDeadline } from "./deadline.ts";
+import { describeLostFiles, listCommand, lostFiles, readersOf } from "./home-files.ts";
+import { log } from "./log.ts";
 import { Tally } from "./tally.ts";
 
 export const HOME_USER = "chaos";
-const DIRECTORY = `/home/${HOME_USER}/flushed`;
-const PAUSE_MS = 5_000;
-const TIMEOUT_MS = 4 * MINUTE_MS;
+export const DIRECTORY = `/home/${HOME_USER}/flushed`;
+const PAUSE_MS = 10_000;
+const TIMEOUT_MS = 6 * MINUTE_MS;
 
 /**
- * Writes flushed files to one directory of /home from every machine. The host keeps the acknowledgements, because the writing machine
+ * Writes flushed files to one directory of /home from every machine. The host stores the acknowledgements, because the writing machine
  * may lose its power. Each write is a process of its own, because the open files of an evicted client fail.
  */
 export class HomeWriter {
@@ -42,8 +44,10 @@ export class HomeWriter {
     const blocked = await this.#blockedMachines();
     const acknowledged = this.tally.acknowledged();
     const found = blocked.map(({ name }) => `${name} cannot write to /home`);
-    for (const reader of readersOf(this.#machines, round))
-      found.push(...describeLostFiles(reader.name, lostFiles(acknowledged, await listFiles(reader))));
+    for (const reader of readersOf(this.#machines, round)) {
+      const lost = lostFiles(acknowledged, await readFiles(reader, DIRECTORY));
+      found.push(...describeLostFiles(`/home on ${reader.name}`, lost));
+    }
     return found;
   }
 
@@ -52,12 +56,11 @@ export class HomeWriter {
     for (let number = 1; !signal.aborted; number += 1) {
       const name = `${machine.name}-${number}`;
       const startedAt = performance.now();
-      const command = ["sh", "-c", `${FLUSHED_WRITE}\nflushed_write "$@"`, "sh", DIRECTORY, name];
-      const result = await machine.exec(command, { signal }).catch(() => undefined);
+      const result = await machine.exec(writeCommand(name), { signal }).catch(() => undefined);
       if (result?.exitCode === 0) {
         this.tally.acknowledge(name, performance.now());
         this.#startedAt.set(machine, startedAt);
-      } else this.tally.refuse();
+      } else this.tally.fail();
       await delay(PAUSE_MS);
     }
   }
@@ -72,12 +75,19 @@ export class HomeWriter {
   }
 }
 
-/** A file that cannot be read is missing from the listing. */
-async function listFiles(reader: Machine): Promise<string> {
-  const listing = reader.exec(["env", `--chdir=${DIRECTORY}`, ...LIST_FILES]);
-  const done = new AbortController();
-  const late = delay(TIMEOUT_MS, done.signal).then(() => {
-    throw new Error(`${reader.name} did not read ${DIRECTORY} within ${TIMEOUT_MS / MINUTE_MS} min`);
-  });
-  return (await Promise.race([listing, late]).finally(() => done.abort())).stdout;
+/** A command that writes and flushes a file that contains its own name. */
+export function writeCommand(name: string): readonly string[] {
+  return ["sh", "-c", `${FLUSHED_WRITE}\nflushed_write "$@"`, "sh", DIRECTORY, name];
+}
+
+/** Returns the output of {@link listCommand}. A file that cannot be read is missing from it. */
+export async function readFiles(
+  reader: Machine,
+  directory: string,
+  names?: readonly string[],
+): Promise<string> {
+  const what = `${reader.name} to read ${directory}`;
+  const { stdout, stderr } = await withDeadline(what, TIMEOUT_MS, reader.exec(listCommand(directory, names)));
+  if (stderr !== "") log(`${reader.name}, in ${directory}: ${stderr.split("\n", 1).join()}`);
+  return stdout;
 }

@@ -1,10 +1,14 @@
 import type { ClusterStatus } from "@cluster-os/api";
 import type { Lab } from "@cluster-os/lab";
-import { must } from "../support/cluster-os.ts";
-import { nodeStates, onMachine } from "../support/slurm.ts";
+import { kubectl, must } from "../support/cluster-os.ts";
+import { nodeStates } from "../support/slurm.ts";
 import { hasSharedHome, isRedundant } from "../support/storage.ts";
 import { findProblem as findClusterProblem } from "../support/health.ts";
+import { controllersOf, lostJobs } from "./jobs.ts";
 import { NAMESPACE } from "./writer.ts";
+
+/** A node with loans may be idle or not. A suffix such as the `*` of an unresponsive node makes a state unusable. */
+const USABLE_STATES = ["idle", "mixed", "allocated"];
 
 /** What no fault may change. */
 export interface Identity {
@@ -13,10 +17,10 @@ export interface Identity {
   readonly indexes: Readonly<Record<string, number>>;
 }
 
-export async function identityOf(machines: number): Promise<Identity> {
+export async function identityOf(nodeCount: number): Promise<Identity> {
   const { clusterId, nodes } = await status();
-  if (clusterId === undefined || nodes.length !== machines)
-    throw new Error(`cluster ${clusterId} has ${nodes.length} nodes instead of ${machines}`);
+  if (clusterId === undefined || nodes.length !== nodeCount)
+    throw new Error(`cluster ${clusterId} has ${nodes.length} nodes instead of ${nodeCount}`);
   return { clusterId, indexes: Object.fromEntries(nodes.map(({ name, index }) => [name, index])) };
 }
 
@@ -29,8 +33,8 @@ export async function findProblem(lab: Lab): Promise<string | undefined> {
     if (!(await hasSharedHome(machine))) return `${machine.name} does not have the shared /home`;
   if (!(await isRedundant())) return "the shared file system does not have three replicas of every file";
   const states = await nodeStates(1);
-  if (states?.["idle"] !== machines.length)
-    return `not all SLURM nodes are idle: ${states ? JSON.stringify(states) : "sinfo failed"}`;
+  if (USABLE_STATES.reduce((sum, state) => sum + (states?.[state] ?? 0), 0) !== machines.length)
+    return `not all SLURM nodes accept jobs: ${states ? JSON.stringify(states) : "sinfo failed"}`;
   return undefined;
 }
 
@@ -41,13 +45,12 @@ export async function violations(
   acknowledged: { readonly writes: readonly string[]; readonly jobs: readonly string[] },
 ): Promise<readonly string[]> {
   const after = await identityOf(Object.keys(before.indexes).length);
-  const names = (await must(["kubectl", "get", "configmaps", `--namespace=${NAMESPACE}`, "--output=name"]))
+  const names = (await kubectl("get", "configmaps", `--namespace=${NAMESPACE}`, "--output=name"))
     .split("\n")
     .map((line) => line.replace("configmap/", ""));
   const lostWrites = acknowledged.writes.filter((name) => !names.includes(name));
-  const jobs = (await onMachine(1, "squeue", "--noheader", "--format=%A")).split("\n");
-  const lostJobs = acknowledged.jobs.filter((job) => !jobs.includes(job));
-  const controllers = await controllersOf(lab);
+  const missingJobs = await lostJobs(acknowledged.jobs);
+  const controllers = (await controllersOf(lab)).map(({ name }) => name);
   return [
     ...(after.clusterId === before.clusterId
       ? []
@@ -56,23 +59,9 @@ export async function violations(
       .filter(([name, index]) => after.indexes[name] !== index)
       .map(([name, index]) => `the index of ${name} changed from ${index} to ${after.indexes[name]}`),
     ...(lostWrites.length === 0 ? [] : [`acknowledged writes were lost: ${lostWrites.join(", ")}`]),
-    ...(lostJobs.length === 0 ? [] : [`SLURM jobs were lost: ${lostJobs.join(", ")}`]),
+    ...(missingJobs.length === 0 ? [] : [`SLURM jobs were lost: ${missingJobs.join(", ")}`]),
     ...(controllers.length === 1 ? [] : [`slurmctld runs on ${controllers.join(", ") || "no machine"}`]),
   ];
-}
-
-/** The machines on which slurmctld runs. */
-async function controllersOf(lab: Lab): Promise<readonly string[]> {
-  const machines = await lab.machines();
-  const running = await Promise.all(
-    machines.map(async (machine) => (await machine.exec(["pidof", "slurmctld"])).exitCode === 0),
-  );
-  return machines.filter((_, at) => running[at]).map(({ name }) => name);
-}
-
-/** Submits a held job and returns its ID. */
-export async function submitJob(): Promise<string> {
-  return onMachine(1, "sbatch", "--parsable", "--hold", "--chdir=/tmp", "--output=/dev/null", "--wrap=true");
 }
 
 async function status(): Promise<ClusterStatus> {

@@ -7,10 +7,10 @@ export type Fault =
   | { readonly kind: "power-cut"; readonly machines: readonly number[] }
   /** No traffic passes between the two sides until the end of the round. */
   | { readonly kind: "partition"; readonly sides: readonly [readonly number[], readonly number[]] }
-  /** SIGKILL. The program's supervisor must restart it. */
-  | { readonly kind: "kill"; readonly machine: number; readonly program: Program }
+  /** SIGKILL. The daemon's supervisor must restart it. */
+  | { readonly kind: "kill"; readonly machine: number; readonly daemon: Program }
   /** SIGSTOP, and SIGCONT at the end of the round. */
-  | { readonly kind: "freeze"; readonly machine: number; readonly program: Program }
+  | { readonly kind: "freeze"; readonly machine: number; readonly daemon: Program }
   /** The disk with etcd's data and bootstrap's state is full until the end of the round. */
   | { readonly kind: "full-disk"; readonly machine: number }
   /** The clock of bootstrap and node-agent is off by an hour until the end of the round. */
@@ -20,15 +20,15 @@ export interface Round {
   readonly number: number;
   /** Injected in order, without waiting for their effects. */
   readonly faults: readonly Fault[];
-  /** Seconds from the last injection until the faults end. */
-  readonly heldS: number;
+  /** Seconds from the last injection until the faults are reverted. */
+  readonly durationS: number;
 }
 
 const KILLED: readonly Program[] = [
   ...(["cluster-os-bootstrap", "cluster-os-node-agent", "cluster-os-balancer", "containerd"] as const),
   ...(["kubelet", "slurmd", "etcd", "kube-apiserver", "cluster-os-slurmctld", "wireguard-go"] as const),
 ];
-/** Programs for which a hang is worse than a crash. */
+/** Daemons for which a hang is worse than a crash. */
 const FROZEN: readonly Program[] = [
   ...(["cluster-os-bootstrap", "cluster-os-node-agent", "etcd", "kube-apiserver"] as const),
 ];
@@ -41,9 +41,9 @@ export function* drawRounds(seed: number, machines: number): Generator<Round, ne
   for (let number = 1; ; number += 1) {
     const first = drawFault(rng, machines);
     const second = rng.fraction() < 0.4 ? drawFault(rng, machines) : undefined;
-    // Ending one fault must not end another, so a round has at most one partition, and one other fault per machine.
+    // Reverting one fault must not revert another, so a round has at most one partition, and one other fault per machine.
     const faults = second && !interfere(first, second) ? [first, second] : [first];
-    yield { number, faults, heldS: SHORTEST_S + randomInteger(rng, LONGEST_S - SHORTEST_S + 1) };
+    yield { number, faults, durationS: SHORTEST_S + randomInteger(rng, LONGEST_S - SHORTEST_S + 1) };
   }
 }
 
@@ -59,8 +59,8 @@ function drawFault(rng: Rng, machines: number): Fault {
     const side = [machine, ...others].slice(0, count);
     return { kind: "partition", sides: [sorted(side), sorted([machine, ...others].slice(count))] };
   }
-  if (chance < 0.78) return { kind: "kill", machine, program: pick(rng, KILLED) };
-  if (chance < 0.9) return { kind: "freeze", machine, program: pick(rng, FROZEN) };
+  if (chance < 0.78) return { kind: "kill", machine, daemon: pick(rng, KILLED) };
+  if (chance < 0.9) return { kind: "freeze", machine, daemon: pick(rng, FROZEN) };
   if (chance < 0.95) return { kind: "full-disk", machine };
   return { kind: "clock", machine, offset: pick(rng, ["+1h", "-1h"]) };
 }
@@ -74,6 +74,14 @@ function interfere(one: Fault, other: Fault): boolean {
   return machines(one).some((machine) => machines(other).includes(machine));
 }
 
+/** Whether a fault targets the machine. A partition targets its smaller side, which is the first. */
+export function isTargeted(machine: number, faults: readonly Fault[]): boolean {
+  return faults.some((fault) => {
+    if (fault.kind === "partition") return fault.sides[0].includes(machine);
+    return fault.kind === "power-cut" ? fault.machines.includes(machine) : fault.machine === machine;
+  });
+}
+
 /** Describes a fault for the log and the report. */
 export function describeFault(fault: Fault): string {
   const names = (machines: readonly number[]): string => machines.map((one) => `m${one}`).join(", ");
@@ -83,9 +91,9 @@ export function describeFault(fault: Fault): string {
     case "partition":
       return `partition: ${names(fault.sides[0])} from ${names(fault.sides[1])}`;
     case "kill":
-      return `${fault.program} killed on m${fault.machine}`;
+      return `${fault.daemon} killed on m${fault.machine}`;
     case "freeze":
-      return `${fault.program} frozen on m${fault.machine}`;
+      return `${fault.daemon} frozen on m${fault.machine}`;
     case "full-disk":
       return `full disk: m${fault.machine}`;
     case "clock":

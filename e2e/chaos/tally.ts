@@ -1,14 +1,14 @@
 /** The writes of one period. */
 export interface Writes {
   readonly acknowledged: number;
-  readonly refused: number;
+  readonly failed: number;
   /** Longest time between two acknowledged writes, in milliseconds. */
   readonly longestGapMs: number;
 }
 
-const NO_WRITES: Writes = { acknowledged: 0, refused: 0, longestGapMs: 0 };
+const NO_WRITES: Writes = { acknowledged: 0, failed: 0, longestGapMs: 0 };
 
-/** Counts writes, and remembers the names of the acknowledged ones, which must never be lost. */
+/** Counts writes, and records the names of the acknowledged ones, which must never be lost. */
 export class Tally {
   readonly #acknowledged: string[] = [];
   #writes = NO_WRITES;
@@ -30,8 +30,8 @@ export class Tally {
     this.#acknowledged.push(name);
   }
 
-  refuse(): void {
-    this.#writes = { ...this.#writes, refused: this.#writes.refused + 1 };
+  fail(): void {
+    this.#writes = { ...this.#writes, failed: this.#writes.failed + 1 };
   }
 
   take(nowMs: number): Writes {

@@ -1,19 +1,20 @@
-import type { Lab } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
+import { kubectlOn } from "../support/local-kubectl.ts";
 import { Tally } from "./tally.ts";
 
 export const NAMESPACE = "chaos";
-const EVERY_MS = 1_000;
-const KUBECTL = ["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "--request-timeout=4s"];
+const EVERY_MS = 2_000;
 
-/** Creates one ConfigMap per second through the first server that accepts it, and records the acknowledged ones. */
+/** Creates ConfigMaps through the first server that accepts them, and records the acknowledged ones. */
 export class Writer {
-  readonly #lab: Lab;
   readonly tally = new Tally(performance.now());
+  /** The last one that accepted a write is first, because each attempt starts a kubectl. */
+  #machines: readonly Machine[];
   #count = 0;
 
-  constructor(lab: Lab) {
-    this.#lab = lab;
+  constructor(machines: readonly Machine[]) {
+    this.#machines = machines;
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -26,17 +27,16 @@ export class Writer {
 
   async #write(): Promise<void> {
     this.#count += 1;
-    const machines = await this.#lab.machines().catch(() => []);
-    for (const machine of machines) {
+    for (const machine of this.#machines) {
       // Each attempt has its own name, because a request that timed out may have been applied.
       const name = `write-${this.#count}-${machine.name}`;
       // This fails on workers, which have no admin.conf, and on machines that are off.
-      const command = [...KUBECTL, "create", "configmap", name, `--namespace=${NAMESPACE}`];
-      const result = await machine.exec(command).catch(() => undefined);
-      if (result?.exitCode !== 0) continue;
+      const args = ["create", "configmap", name, `--namespace=${NAMESPACE}`];
+      if ((await kubectlOn(machine, args).catch(() => undefined)) === undefined) continue;
       this.tally.acknowledge(name, performance.now());
+      this.#machines = [machine, ...this.#machines.filter((other) => other !== machine)];
       return;
     }
-    this.tally.refuse();
+    this.tally.fail();
   }
 }

@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import fc from "fast-check";
-import { describeFault, drawRounds, type Fault, type Round } from "../schedule.ts";
+import { describeFault, drawRounds, isTargeted, type Fault, type Round } from "../schedule.ts";
 
 function first(count: number, seed: number, machines: number): readonly Round[] {
   const rounds: Round[] = [];
@@ -49,6 +49,15 @@ describe("the fault schedule", () => {
     );
   });
 
+  it("targets the machines of a fault, and the smaller side of a partition", () => {
+    const faults: readonly Fault[] = [
+      { kind: "partition", sides: [[1], [2, 3, 4, 5]] },
+      { kind: "power-cut", machines: [2] },
+      { kind: "full-disk", machine: 4 },
+    ];
+    expect([1, 2, 3, 4, 5].filter((machine) => isTargeted(machine, faults))).to.deep.equal([1, 2, 4]);
+  });
+
   it("includes every kind of fault within 200 rounds, and describes each", () => {
     const faults = first(200, 7, 5).flatMap((round) => round.faults);
     expect(new Set(faults.map(({ kind }) => kind)).size).to.equal(6);
@@ -58,8 +67,8 @@ describe("the fault schedule", () => {
         [
           { kind: "power-cut", machines: [1, 2] },
           { kind: "partition", sides: [[1], [2, 3]] },
-          { kind: "kill", machine: 3, program: "etcd" },
-          { kind: "freeze", machine: 2, program: "cluster-os-bootstrap" },
+          { kind: "kill", machine: 3, daemon: "etcd" },
+          { kind: "freeze", machine: 2, daemon: "cluster-os-bootstrap" },
           { kind: "full-disk", machine: 4 },
           { kind: "clock", machine: 5, offset: "-1h" },
         ] as const
