@@ -53,7 +53,7 @@ describe("cluster-os upgrade --debian with a new kernel and GRUB", function () {
 
 /** Offers a kernel on the router, and starts the command in a unit, because the reboot ends it. */
 async function startUpdate(offer: (directory: string) => Promise<OfferedKernel>): Promise<OfferedKernel> {
-  await using scratch = await mkdtempDisposable(join(site.folder, "mirror-"));
+  await using scratch = await mkdtempDisposable(join(site.directory, "mirror-"));
   const kernel = await offer(scratch.path);
   const repository = await buildRepository(scratch.path, kernel.debs);
   const url = await serveRepository(site.lan, repository);

@@ -13,7 +13,7 @@ const RECIPE = join(import.meta.dirname, "../../../infra/image");
 describe("the system on the stick", function () {
   this.timeout(10 * MINUTE_MS);
   const site = new Site("contents");
-  const squashfs = join(site.folder, "filesystem.squashfs");
+  const squashfs = join(site.directory, "filesystem.squashfs");
   const read = (path: string): Promise<string> => site.tool(["unsquashfs", "-cat", squashfs, path]);
   let paths: readonly string[] = [];
   const matching = (pattern: RegExp): readonly string[] => paths.filter((path) => pattern.test(path));
@@ -21,18 +21,18 @@ describe("the system on the stick", function () {
   before(async () => {
     await site.openTools();
     const boot = await partitionOf(site, built("cluster-os-usb.img", "usb"), 2);
-    await site.tool(["mcopy", "-n", "-i", boot, "::live/filesystem.*", "::live/initrd.img", site.folder]);
+    await site.tool(["mcopy", "-n", "-i", boot, "::live/filesystem.*", "::live/initrd.img", site.directory]);
     const listing = await site.tool(["unsquashfs", "-ls", "-dest", "root", squashfs]);
     paths = listing.split("\n").map((line) => line.replace(/^root/, ""));
     expect(paths).to.include.members(["/usr/bin/cluster-os", "/usr/sbin/cluster-os-install"]);
   });
 
-  after(() => rm(site.folder, { recursive: true, force: true }));
+  after(() => rm(site.directory, { recursive: true, force: true }));
 
   it("matches its checksum", async () => {
     const hash = createHash("sha256");
     await pipeline(createReadStream(squashfs), hash);
-    expect(JSON.parse(await readFile(join(site.folder, "filesystem.json"), "utf8"))).to.include({
+    expect(JSON.parse(await readFile(join(site.directory, "filesystem.json"), "utf8"))).to.include({
       version: 1,
       sha256: hash.digest("hex"),
       bytes: (await stat(squashfs)).size,
@@ -69,7 +69,7 @@ describe("the system on the stick", function () {
   });
 
   it("has AMD's and Intel's microcode and every kind of disk driver in the initramfs of the stick and the disk", async () => {
-    const initrd = join(site.folder, "initrd.img");
+    const initrd = join(site.directory, "initrd.img");
     const installed = matching(/^\/boot\/initrd\.img-/);
     expect(installed).to.have.length(1);
     await site.tool([

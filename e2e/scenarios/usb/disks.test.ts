@@ -24,7 +24,7 @@ const pcs = {
   windows: new Pc(site, "windows", 4, "bios"),
   iso: new Pc(site, "iso", 5, "secure-boot"),
 };
-const images = join(site.folder, "disks");
+const images = join(site.directory, "disks");
 const joinKey = randomBytes(32).toString("base64");
 const FROM_STICK = { stick: stick.image, first: "stick" } as const;
 

@@ -24,9 +24,9 @@ const SELDOM_MS = 30_000;
 
 /** The steps of the deployment guide from the first boot to a notebook, as a browser on the LAN takes them. */
 export function notebook(site: Site, pc: Pc): void {
-  const caFile = join(site.folder, "ca.crt");
+  const caFile = join(site.directory, "ca.crt");
   // A file, so that a later run can continue with a kept PC.
-  const firstReadyFile = join(site.folder, "first-ready");
+  const firstReadyFile = join(site.directory, "first-ready");
 
   it("becomes Ready", async () => {
     await writeFile(firstReadyFile, (await untilReady(pc)).lastTransitionTime ?? "");

@@ -16,8 +16,8 @@ export async function makeBlankDisk(file: string, gib: number): Promise<void> {
 
 /** A disk of another Linux system that was not shut down cleanly. Even a read-only mount would write to it. */
 export async function makeDiskWithData(site: Site): Promise<string> {
-  const disk = join(site.folder, "data.raw");
-  const files = join(site.folder, "data");
+  const disk = join(site.directory, "data.raw");
+  const files = join(site.directory, "data");
   await mkdir(files, { recursive: true });
   await writeFile(join(files, "thesis.txt"), "The only copy.\n");
   await makeBlankDisk(disk, 40);

@@ -10,7 +10,7 @@ export async function makeSeed(
   site: Site,
   config: ClusterConfigFile = { joinKey: randomBytes(32).toString("base64"), expect: 1, patience: 10 },
 ): Promise<string> {
-  const seed = join(site.folder, "seed.img");
+  const seed = join(site.directory, "seed.img");
   const content = Object.entries(config)
     .map(([name, value]) => `${name}: ${JSON.stringify(value)}\n`)
     .join("");

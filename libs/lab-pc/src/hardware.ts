@@ -1,4 +1,4 @@
-import { EMULATED_PROCESSOR, EMULATOR, machineSizeFrom, type LanPort } from "@cluster-os/lab";
+import { EMULATED_CPU, EMULATOR, machineSizeFrom, type LanPort } from "@cluster-os/lab";
 import { cdromArguments, diskArguments, type PcDisk } from "./disks.ts";
 
 /** Each UEFI firmware and its initial variables. Those of `secure-boot` have Microsoft's keys, as in a PC from a shop. */
@@ -18,13 +18,13 @@ export type Firmware = "bios" | keyof typeof UEFI;
  * A PC boots with its own kernel arguments, so its CPU must make the kernel skip what only slows an emulator down. Linux knows that
  * Intel's model 54 does not speculate, and applies no mitigations. SMAP and protection keys make QEMU drop cached state.
  */
-const PC_PROCESSOR = `${EMULATED_PROCESSOR},vendor=GenuineIntel,family=6,model=54,monitor=off,smap=off,pku=off,pks=off,mpx=off`;
+const PC_CPU = `${EMULATED_CPU},vendor=GenuineIntel,family=6,model=54,monitor=off,smap=off,pku=off,pks=off,mpx=off`;
 
 /**
  * Without pointer authentication, scalable vectors and 52-bit addresses, which are slow to emulate. Models such as neoverse-n1 lack
  * E0PD, so Linux would switch page tables at each system call, and QEMU would drop its address translations.
  */
-const ARM64_PROCESSOR = "max,pauth=off,sve=off,sme=off,lpa2=off";
+const ARM64_CPU = "max,pauth=off,sve=off,sme=off,lpa2=off";
 
 /** The QEMU device ID of the stick. */
 export const STICK_DEVICE = "stick";
@@ -69,7 +69,7 @@ export function qemuCommand(hardware: Hardware, env: NodeJS.ProcessEnv): readonl
     ...(disks === undefined ? virtioDisk(disk, name) : diskArguments(disks)),
     ...(cdrom === undefined ? [] : cdromArguments(cdrom)),
     ...["-netdev", `tap,id=lan,ifname=${port.tap},script=no,downscript=no`],
-    ...["-device", networkCard(hardware)],
+    ...["-device", nicDevice(hardware)],
     ...["-device", "virtio-rng-pci", "-device", "qemu-xhci"],
     ...(stick === undefined ? [] : usbStick(stick, first === "stick" ? 0 : (disks?.length ?? 1) + 1)),
     ...(seed === undefined ? [] : ["-drive", `if=virtio,file=${seed},format=raw,readonly=on`]),
@@ -85,7 +85,7 @@ function cpuAndMemory(firmware: Firmware, env: NodeJS.ProcessEnv): readonly stri
   return [
     ...(accelerator === "kvm" && firmware !== "arm64"
       ? ["-accel", "kvm", "-cpu", "host"]
-      : ["-accel", EMULATOR, "-cpu", firmware === "arm64" ? ARM64_PROCESSOR : PC_PROCESSOR]),
+      : ["-accel", EMULATOR, "-cpu", firmware === "arm64" ? ARM64_CPU : PC_CPU]),
     ...["-smp", String(processors), "-m", String(memoryMib)],
   ];
 }
@@ -107,11 +107,11 @@ function board({ firmware, variables, first }: Hardware): readonly string[] {
   ];
 }
 
-/** A BIOS needs the card's boot ROM. UEFI uses its own PXE client if the card has no ROM. */
-function networkCard({ firmware, first, port }: Hardware): string {
-  const card = `virtio-net-pci,netdev=lan,mac=${port.mac}`;
-  if (first !== "network") return `${card},romfile=`;
-  return `${card},bootindex=0${firmware === "bios" ? "" : ",romfile="}`;
+/** A BIOS needs the NIC's boot ROM. UEFI uses its own PXE client if the NIC has no ROM. */
+function nicDevice({ firmware, first, port }: Hardware): string {
+  const nic = `virtio-net-pci,netdev=lan,mac=${port.mac}`;
+  if (first !== "network") return `${nic},romfile=`;
+  return `${nic},bootindex=0${firmware === "bios" ? "" : ",romfile="}`;
 }
 
 function virtioDisk(image: string, name: string): readonly string[] {

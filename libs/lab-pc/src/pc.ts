@@ -230,7 +230,7 @@ export class Pc {
   }
 
   #file(name: string): string {
-    return join(this.#site.folder, `${this.name}-${name}`);
+    return join(this.#site.directory, `${this.name}-${name}`);
   }
 
   #log(name: string): string {

@@ -24,7 +24,7 @@ export function built(name: string, makeTarget: string): string {
 
 /** Resources that a scenario's emulated PCs share: a LAN, the tools tree, an SSH key, and disk and log directories. */
 export class Site {
-  readonly folder: string;
+  readonly directory: string;
   readonly logs: string;
   readonly lan: IsolatedLan;
   readonly sshKey: string;
@@ -33,11 +33,16 @@ export class Site {
   /** With `lab`, the PCs are on the LAN of the running lab of that name, and `cluster-os down` removes them too. */
   constructor(name: string, { lab }: { readonly lab?: string } = {}) {
     const labLan = lab === undefined ? undefined : new LabLan({ ...labOptionsFrom(process.env), name: lab });
-    this.folder = labLan?.directory ?? `/var/tmp/cluster-os-test-${name}`;
+    this.directory = labLan?.directory ?? `/var/tmp/cluster-os-test-${name}`;
     this.logs = join(REPOSITORY, "dist/logs", name);
-    this.lan = labLan ?? new IsolatedLan(name, this.folder);
-    this.sshKey = join(this.folder, "ssh-key");
-    this.#tools = { tree: "", script: join(this.folder, "tools") };
+    this.lan = labLan ?? new IsolatedLan(name, this.directory);
+    this.sshKey = join(this.directory, "ssh-key");
+    this.#tools = { tree: "", script: join(this.directory, "tools") };
+  }
+
+  /** @deprecated Use `directory`. */
+  get folder(): string {
+    return this.directory;
   }
 
   /** Creates a new site, or reuses the PCs of an earlier run if this one {@link isResumed}. */
@@ -60,13 +65,13 @@ export class Site {
   /** Creates only the directory and the tools, which is enough to read images. */
   async openTools(): Promise<void> {
     this.#tools = await this.#build("tools");
-    await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    await mkdir(this.directory, { recursive: true, mode: 0o700 });
     await writeFile(this.#tools.script, TOOLS_SCRIPT);
   }
 
   async close(): Promise<void> {
     console.log(`    The serial logs and screenshots are in ${this.logs}.`);
-    if (isKept()) console.log(`    The PCs keep running. Their disks are in ${this.folder}.`);
+    if (isKept()) console.log(`    The PCs keep running. Their disks are in ${this.directory}.`);
     else await this.lan.down();
   }
 

@@ -27,7 +27,7 @@ export class Stick {
   constructor(site: Site, added: Readonly<Record<string, number>> = { timeoutScale: TIMEOUT_SCALE }) {
     this.#site = site;
     this.#added = added;
-    this.image = join(site.folder, "stick.img");
+    this.image = join(site.directory, "stick.img");
   }
 
   /** Writes the stick and adds to its settings. A kept stick is rewritten only for a newer build, with its settings. */

@@ -37,11 +37,11 @@ describe("a PC's hardware", () => {
   });
 
   it("boots from the network before its disk, with a boot ROM only under a BIOS", () => {
-    const cardOf = (hardware: Partial<Hardware>) =>
+    const nicOf = (hardware: Partial<Hardware>) =>
       qemuCommand({ ...PC, ...hardware }, {}).find((argument) => argument.startsWith("virtio-net"));
-    expect(cardOf({ first: "network" })).to.match(/,bootindex=0$/);
-    expect(cardOf({ first: "network", firmware: "uefi" })).to.match(/,bootindex=0,romfile=$/);
-    expect(cardOf({})).not.to.include("bootindex");
+    expect(nicOf({ first: "network" })).to.match(/,bootindex=0$/);
+    expect(nicOf({ first: "network", firmware: "uefi" })).to.match(/,bootindex=0,romfile=$/);
+    expect(nicOf({})).not.to.include("bootindex");
   });
 
   it("is emulated as an ARM64 PC, even if x86 PCs use KVM", () => {

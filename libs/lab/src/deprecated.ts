@@ -7,3 +7,7 @@ export {
   /** @deprecated Use `MachineResource`. */
   type MachineResource as Place,
 } from "./machine-driver.ts";
+export {
+  /** @deprecated Use `EMULATED_CPU`. */
+  EMULATED_CPU as EMULATED_PROCESSOR,
+} from "./qemu.ts";

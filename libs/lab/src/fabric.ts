@@ -30,12 +30,12 @@ export type FabricAction =
   | { readonly kind: "add-namespace"; readonly namespace: string }
   | { readonly kind: "add-bridge"; readonly bridge: string }
   | {
-      readonly kind: "add-cable";
+      readonly kind: "add-veth";
       readonly machine: number;
       readonly namespace: string;
       readonly address: string;
     }
-  | { readonly kind: "remove-cable"; readonly machine: number }
+  | { readonly kind: "remove-veth"; readonly machine: number }
   | { readonly kind: "attach"; readonly machine: number; readonly bridge: string }
   | { readonly kind: "switch"; readonly machine: number; readonly isUp: boolean }
   | { readonly kind: "remove-bridge"; readonly bridge: string }
@@ -45,7 +45,7 @@ export type FabricAction =
 export const COMMON_BRIDGE = "br0";
 
 /**
- * Plans the actions that connect exactly the desired machines, each by a veth pair ("cable") to its group's bridge. A fabric has
+ * Plans the actions that connect exactly the desired machines, each by a veth pair to its group's bridge. A fabric has
  * no address and no uplink. The plan is empty if the observed state already matches.
  */
 export function planFabric(names: LabNames, observed: FabricState, desired: DesiredFabric): FabricAction[] {
@@ -67,18 +67,18 @@ export function planFabric(names: LabNames, observed: FabricState, desired: Desi
     const hasNamespace = observed.namespaces.includes(namespace);
     if (!hasNamespace) {
       // The kernel destroys a removed namespace asynchronously, so its veth pair may still exist.
-      if (port !== undefined) actions.push({ kind: "remove-cable", machine });
+      if (port !== undefined) actions.push({ kind: "remove-veth", machine });
       actions.push({ kind: "add-namespace", namespace });
     }
     const isNew = !hasNamespace || port === undefined;
-    if (isNew) actions.push({ kind: "add-cable", machine, namespace, address: hardwareAddress(namespace) });
+    if (isNew) actions.push({ kind: "add-veth", machine, namespace, address: hardwareAddress(namespace) });
     if (isNew || port.bridge !== bridgeOf(machine))
       actions.push({ kind: "attach", machine, bridge: bridgeOf(machine) });
     const isUp = !desired.unplugged.includes(machine);
     if (isNew || port.isUp !== isUp) actions.push({ kind: "switch", machine, isUp });
   }
   for (const { machine } of hasFabric ? observed.ports : []) {
-    if (!desired.machines.includes(machine)) actions.push({ kind: "remove-cable", machine });
+    if (!desired.machines.includes(machine)) actions.push({ kind: "remove-veth", machine });
   }
   for (const namespace of observed.namespaces) {
     const machine = names.numberOf(namespace);

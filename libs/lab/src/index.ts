@@ -22,13 +22,6 @@ export { runTool, toolCommand, type Tools } from "./drivers/tools.ts";
 export { raiseHostSettings, restoreHostSettings } from "./drivers/host-settings.ts";
 export { IsolatedLan, type LanPort } from "./isolated-lan.ts";
 export { LabLan } from "./lab-lan.ts";
-export {
-  EMULATED_PROCESSOR,
-  EMULATOR,
-  findPanic,
-  quoteForShell,
-  renderMetaData,
-  renderUserData,
-} from "./qemu.ts";
+export { EMULATED_CPU, EMULATOR, findPanic, quoteForShell, renderMetaData, renderUserData } from "./qemu.ts";
 export { TOOLS_SCRIPT } from "./scripts.ts";
 export * from "./deprecated.ts";

@@ -94,7 +94,7 @@ export class IsolatedLan {
   }
 
   #site(): LanSite {
-    return { ...LAN, ...DEFAULT_LAN, names: this.#names, folder: this.#directory };
+    return { ...LAN, ...DEFAULT_LAN, names: this.#names, directory: this.#directory };
   }
 }
 

@@ -222,7 +222,7 @@ export class Lab {
         hint: "cluster-os down, then cluster-os up --network lan",
       });
     }
-    return { ...lan, ...lanOf(lan.subnet), names: this.#names, folder: this.#store.directory };
+    return { ...lan, ...lanOf(lan.subnet), names: this.#names, directory: this.#store.directory };
   }
 
   /** Until the images are imported, the check assumes that the nodes can share them. */
@@ -259,7 +259,7 @@ export class Lab {
     const { layers, images } = await prepareRoot({
       baseTree: options.baseTree,
       debs: options.debs,
-      cacheFolder: options.cacheFolder,
+      cacheDirectory: options.cacheFolder,
       onInstall: (what) => step(`preparing to install ${what}`),
       ...(options.driver === "qemu" ? { finish: options.finish } : { importImages: options.importImages }),
     });
@@ -274,9 +274,9 @@ export class Lab {
         ...(sharedFolder === undefined ? {} : { sharedFolder }),
       };
     }
-    const { tools, imageFolder: cacheFolder, memoryMib, processors, threads, accelerator } = options;
-    const onMake = (): void => step("installed the packages");
-    const image = await prepareImage({ tools, layers, cacheFolder, onBuild: onMake });
+    const { tools, imageFolder: cacheDirectory, memoryMib, processors, threads, accelerator } = options;
+    const onBuild = (): void => step("installed the packages");
+    const image = await prepareImage({ tools, layers, cacheDirectory, onBuild });
     step("prepared the machines' disk");
     return {
       driver: "qemu",

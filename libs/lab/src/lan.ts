@@ -18,7 +18,7 @@ export interface Lan {
 }
 
 /** A running lab's LAN, with its names on the host and the directory for its files. */
-export type LanSite = Lan & LanSettings & { readonly names: LabNames; readonly folder: string };
+export type LanSite = Lan & LanSettings & { readonly names: LabNames; readonly directory: string };
 
 /** Leases arrive after bootstrap has started, as they do behind a real router. */
 export const DEFAULT_LAN: LanSettings = { subnet: "192.168.77.0/24", leaseDelaySeconds: 3 };
@@ -52,7 +52,7 @@ export function routerCommands(
   site: LanSite,
   nameServer: string | undefined,
 ): Readonly<Record<string, readonly string[]>> {
-  const directory = `${site.folder}/router`;
+  const directory = `${site.directory}/router`;
   // dnsmasq reads none of the host's configuration, and has no upstream server.
   const dnsmasq = [
     "dnsmasq",

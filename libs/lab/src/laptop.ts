@@ -22,7 +22,7 @@ export class Laptop {
   /** Runs a command and waits for it. Throws only if it cannot be started. A failure is reported in the exit code. */
   async exec(argv: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {
     const site = await this.#site();
-    const directory = join(site.folder, "laptop");
+    const directory = join(site.directory, "laptop");
     const terminal = options.isInteractive === true ? process.env["TERM"] : undefined;
     const isolated = [
       `--net=${NAMESPACES}/${site.names.laptop}`,

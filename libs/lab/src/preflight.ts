@@ -84,7 +84,7 @@ export function findProblems(host: HostInfo, workload: Workload, stateDirectory:
   reportIf(
     !host.hasTun,
     driver === "qemu"
-      ? "there is no /dev/net/tun, which an emulated network card needs"
+      ? "there is no /dev/net/tun, which an emulated NIC needs"
       : "there is no /dev/net/tun, which WireGuard in user space needs",
     "load it: modprobe tun",
   );

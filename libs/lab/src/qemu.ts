@@ -54,7 +54,7 @@ const KERNEL_ARGUMENTS = [
  * All CPU features that QEMU can emulate, which benefits OpenSSL and Go, except those that pay off only on real hardware: fast
  * bytewise string copies (ERMS, FSRM) and five-level page tables. This saves a tenth of kube-apiserver's startup time.
  */
-export const EMULATED_PROCESSOR = "max,erms=off,fsrm=off,la57=off";
+export const EMULATED_CPU = "max,erms=off,fsrm=off,la57=off";
 
 /**
  * The cache of translated code has nearly the largest size that QEMU allows, in MiB. A control-plane node needs more than 512, and
@@ -67,7 +67,7 @@ export function qemuCommand(vm: VirtualMachine): readonly string[] {
   const { number, name, spec, disk, seed, console, monitor, pidFile } = vm;
   const threads = spec.threads === undefined ? "" : `,threads=${spec.threads}`;
   // The emulator can show hyper-threads only on an Intel CPU.
-  const emulated = threads === "" ? EMULATED_PROCESSOR : `${EMULATED_PROCESSOR},vendor=GenuineIntel`;
+  const emulated = threads === "" ? EMULATED_CPU : `${EMULATED_CPU},vendor=GenuineIntel`;
   return [
     "qemu-system-x86_64",
     ...["-name", name],

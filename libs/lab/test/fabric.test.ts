@@ -33,7 +33,7 @@ describe("planFabric", () => {
         "add-namespace cos-lab-fabric",
         "add-bridge br0",
         "add-namespace cos-lab-m1",
-        "add-cable 1",
+        "add-veth 1",
         "attach 1 br0",
         "switch 1 on",
       ],
@@ -48,25 +48,25 @@ describe("planFabric", () => {
       name: "adds a machine to an existing fabric",
       observed: one,
       desired: { machines: [1, 2], ...connected },
-      expected: ["add-namespace cos-lab-m2", "add-cable 2", "attach 2 br0", "switch 2 on"],
+      expected: ["add-namespace cos-lab-m2", "add-veth 2", "attach 2 br0", "switch 2 on"],
     },
     {
       name: "removes the veth pair and the namespace of a machine that is off",
       observed: two,
       desired: { machines: [1], ...connected },
-      expected: ["remove-cable 2", "remove-namespace cos-lab-m2"],
+      expected: ["remove-veth 2", "remove-namespace cos-lab-m2"],
     },
     {
       name: "creates a veth pair that an interrupted attempt did not create",
       observed: { ...one, ports: [] },
       desired: { machines: [1], ...connected },
-      expected: ["add-cable 1", "attach 1 br0", "switch 1 on"],
+      expected: ["add-veth 1", "attach 1 br0", "switch 1 on"],
     },
     {
       name: "first removes a veth pair that outlived its machine's namespace",
       observed: { ...one, namespaces: ["cos-lab-fabric"] },
       desired: { machines: [1], ...connected },
-      expected: ["remove-cable 1", "add-namespace cos-lab-m1", "add-cable 1", "attach 1 br0", "switch 1 on"],
+      expected: ["remove-veth 1", "add-namespace cos-lab-m1", "add-veth 1", "attach 1 br0", "switch 1 on"],
     },
     {
       name: "moves a machine of another group to another bridge",
@@ -154,11 +154,11 @@ function describeAction(action: FabricAction): string {
     case "add-bridge":
     case "remove-bridge":
       return `${action.kind} ${action.bridge}`;
-    case "add-cable":
+    case "add-veth":
       expect(action.address).to.equal(hardwareAddress(action.namespace));
-      return `add-cable ${action.machine}`;
-    case "remove-cable":
-      return `remove-cable ${action.machine}`;
+      return `add-veth ${action.machine}`;
+    case "remove-veth":
+      return `remove-veth ${action.machine}`;
     case "attach":
       return `attach ${action.machine} ${action.bridge}`;
     case "switch":
@@ -196,12 +196,12 @@ class FakeFabric {
         expect(this.#bridges.has(action.bridge), "exists").to.equal(false);
         this.#bridges.add(action.bridge);
         return;
-      case "add-cable":
+      case "add-veth":
         expect(this.#namespaces.has(action.namespace)).to.equal(true);
         expect(this.#ports.has(action.machine), "exists").to.equal(false);
         this.#ports.set(action.machine, { bridge: undefined, isUp: false });
         return;
-      case "remove-cable":
+      case "remove-veth":
         expect(this.#ports.delete(action.machine)).to.equal(true);
         return;
       case "attach":

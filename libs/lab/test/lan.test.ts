@@ -25,7 +25,7 @@ describe("the lab's LAN", () => {
     });
   }
 
-  const site = { ...DEFAULT_LAN, ...LAN, names: labNames("lab"), folder: "/lab" };
+  const site = { ...DEFAULT_LAN, ...LAN, names: labNames("lab"), directory: "/lab" };
 
   it("advertises its DNS address in leases", () => {
     const { dhcp, dns } = routerCommands(site, LAN.secondNameServer);

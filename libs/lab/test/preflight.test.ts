@@ -22,88 +22,88 @@ const WORKLOAD: Workload = { driver: "nspawn", machines: 3 };
 const EMULATED: Workload = { driver: "qemu", machines: 3, memoryBytes: 2 * 2 ** 30 };
 
 describe("findProblems", () => {
-  const cases: { name: string; facts: Partial<HostInfo>; demand?: Workload; expected: string[] }[] = [
-    { name: "none on a good host", facts: {}, expected: [] },
+  const cases: { name: string; host: Partial<HostInfo>; demand?: Workload; expected: string[] }[] = [
+    { name: "none on a good host", host: {}, expected: [] },
     {
       name: "only the need for root if not root, because the other probes are meaningless",
-      facts: { isRoot: false, hasTun: false },
+      host: { isRoot: false, hasTun: false },
       expected: ["needs root"],
     },
     {
       name: "a missing program, with its package",
-      facts: { missingPrograms: ["systemd-nspawn"] },
+      host: { missingPrograms: ["systemd-nspawn"] },
       expected: ["systemd-container"],
     },
     {
       name: "a missing program whose package has the same name",
-      facts: { missingPrograms: ["tar"] },
+      host: { missingPrograms: ["tar"] },
       expected: ["apt-get install tar"],
     },
-    { name: "no overlay", facts: { hasOverlay: false }, expected: ["modprobe overlay"] },
-    { name: "no tun", facts: { hasTun: false }, expected: ["modprobe tun"] },
+    { name: "no overlay", host: { hasOverlay: false }, expected: ["modprobe overlay"] },
+    { name: "no tun", host: { hasTun: false }, expected: ["modprobe tun"] },
     {
       name: "no namespaces, without the probes that depend on them",
-      facts: { canUnshare: false, canAddVeth: false, canAddBridge: false },
+      host: { canUnshare: false, canAddVeth: false, canAddBridge: false },
       expected: ["not permitted to create namespaces"],
     },
     {
       name: "no veth and no bridge",
-      facts: { canAddVeth: false, canAddBridge: false },
+      host: { canAddVeth: false, canAddBridge: false },
       expected: ["modprobe veth", "modprobe bridge"],
     },
-    { name: "no IPv6", facts: { hasIpv6: false }, expected: ["IPv6 is disabled"] },
-    { name: "no controllers", facts: { cgroupMode: undefined }, expected: ["neither cgroup version"] },
-    { name: "a /dev/null with the wrong mode", facts: { nullMode: 0o600 }, expected: ["mode 0600"] },
+    { name: "no IPv6", host: { hasIpv6: false }, expected: ["IPv6 is disabled"] },
+    { name: "no controllers", host: { cgroupMode: undefined }, expected: ["neither cgroup version"] },
+    { name: "a /dev/null with the wrong mode", host: { nullMode: 0o600 }, expected: ["mode 0600"] },
     {
       name: "too little space above the kubelet's eviction threshold",
-      facts: { freeBytes: 3 * BYTES_PER_MACHINE + GIB - 1 },
+      host: { freeBytes: 3 * BYTES_PER_MACHINE + GIB - 1 },
       expected: ["3 machines need 3124 MiB (free some space, or put"],
     },
     {
       name: "too little space for OSDs",
-      facts: { freeBytes: 18 * GIB },
+      host: { freeBytes: 18 * GIB },
       demand: { ...WORKLOAD, machines: 4, features: ["storage", "jupyter", "environments"] },
       expected: ["4 machines need 19184 MiB (free some space, use --features none,"],
     },
     {
       name: "too little space for each node's own container images",
-      facts: { freeBytes: 19 * GIB },
+      host: { freeBytes: 19 * GIB },
       demand: { ...WORKLOAD, machines: 4, features: ["storage", "jupyter"], copiesImages: true },
       expected: ["4 machines need 24984 MiB"],
     },
     {
       name: "just enough space for OSDs",
-      facts: { freeBytes: 3 * BYTES_PER_MACHINE + 13 * GIB },
+      host: { freeBytes: 3 * BYTES_PER_MACHINE + 13 * GIB },
       demand: { ...WORKLOAD, features: ["storage"] },
       expected: [],
     },
     {
       name: "emulated machines need no reserve on the host's disk",
-      facts: { freeBytes: 3 * BYTES_PER_MACHINE },
+      host: { freeBytes: 3 * BYTES_PER_MACHINE },
       demand: EMULATED,
       expected: [],
     },
     {
       name: "several problems at once",
-      facts: { hasTun: false, hasIpv6: false },
+      host: { hasTun: false, hasIpv6: false },
       expected: ["/dev/net/tun", "IPv6"],
     },
     {
       name: "emulated machines do not depend on the host's cgroups or /dev/null",
-      facts: { cgroupMode: undefined, nullMode: 0o600 },
+      host: { cgroupMode: undefined, nullMode: 0o600 },
       demand: EMULATED,
       expected: [],
     },
     {
       name: "too little memory for emulated machines",
-      facts: { availableBytes: 6 * 2 ** 30 - 1 },
+      host: { availableBytes: 6 * 2 ** 30 - 1 },
       demand: EMULATED,
       expected: ["3 machines need 6144 MiB"],
     },
   ];
-  for (const { name, facts, demand = WORKLOAD, expected } of cases) {
+  for (const { name, host, demand = WORKLOAD, expected } of cases) {
     it(name, () => {
-      const problems = findProblems({ ...GOOD, ...facts }, { ...WORKLOAD, ...demand }, "/var/lib/somewhere");
+      const problems = findProblems({ ...GOOD, ...host }, { ...WORKLOAD, ...demand }, "/var/lib/somewhere");
       const texts = problems.map(({ what, hint }) => `${what} (${hint})`);
       expect(texts).to.have.length(expected.length);
       for (const [index, part] of expected.entries()) expect(texts[index]).to.include(part);

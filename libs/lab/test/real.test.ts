@@ -139,8 +139,8 @@ describe("a real lab", function () {
   it("kills a command that is aborted at any point of its startup", async () => {
     const one = await machine(1);
     for (let afterMs = 0; afterMs < 60; afterMs += 1) {
-      const ended = await one.exec(["sleep", "1235"], { signal: AbortSignal.timeout(afterMs) });
-      expect(ended.exitCode).to.be.greaterThan(128);
+      const aborted = await one.exec(["sleep", "1235"], { signal: AbortSignal.timeout(afterMs) });
+      expect(aborted.exitCode).to.be.greaterThan(128);
     }
     expect((await one.exec(["pgrep", "-f", "[s]leep 1235"])).exitCode).to.equal(1);
   });
@@ -216,7 +216,7 @@ describe("a real lab", function () {
     const one = await machine(2);
     await one.run([
       "systemd-run",
-      "--unit=witness",
+      "--unit=stop-marker",
       "--property=ExecStop=touch /root/stopped",
       "sleep",
       "infinity",

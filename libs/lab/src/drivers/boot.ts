@@ -129,10 +129,10 @@ async function launch(
 
 async function awaitLeader(supervisor: ProcessRef, number: number, paths: MachinePaths): Promise<ProcessRef> {
   const found = await waitFor(
-    async () => (await findLeader(supervisor.pid)) ?? ((await isAlive(supervisor)) ? undefined : "ended"),
+    async () => (await findLeader(supervisor.pid)) ?? ((await isAlive(supervisor)) ? undefined : "exited"),
     { what: `systemd of m${number}`, timeoutMs: LEADER_TIMEOUT_MS, everyMs: 20 },
   );
-  if (found !== "ended") return found;
+  if (found !== "exited") return found;
   throw await earlyExitError(number, paths);
 }
 

@@ -14,23 +14,23 @@ export interface ImageOptions {
   readonly tools: string;
   /** The layers of the root file system, uppermost first. Each is named after the hash of its inputs. */
   readonly layers: readonly string[];
-  readonly cacheFolder: string;
+  readonly cacheDirectory: string;
   /** Called before a disk image is built, but not on a cache hit. */
   readonly onBuild?: (() => void) | undefined;
 }
 
 /** The number of most recently used images to keep. Each takes about 1 GB, and powered-off machines still need theirs. */
-const KEPT_IMAGES = 3;
+const MAX_CACHED_IMAGES = 3;
 
 /** Returns the directory with the machines' base disk and kernel. Builds it unless it is cached under its content hash. */
 export async function prepareImage(options: ImageOptions): Promise<string> {
-  const { cacheFolder, layers } = options;
+  const { cacheDirectory, layers } = options;
   const key = createHash("sha256")
     .update([IMAGE_SCRIPT, basename(options.tools), ...layers.map((layer) => basename(layer))].join("\n"))
     .digest("hex");
-  const image = join(cacheFolder, key);
-  await mkdir(cacheFolder, { recursive: true });
-  await using _lock = await acquireLock(`images ${cacheFolder}`, {
+  const image = join(cacheDirectory, key);
+  await mkdir(cacheDirectory, { recursive: true });
+  await using _lock = await acquireLock(`images ${cacheDirectory}`, {
     what: "the machines' disk image",
     timeoutMs: 300_000,
   });
@@ -39,7 +39,7 @@ export async function prepareImage(options: ImageOptions): Promise<string> {
     await buildImage(options, image);
   }
   await touch(image);
-  await prune(cacheFolder, image);
+  await prune(cacheDirectory, image);
   return image;
 }
 
@@ -49,12 +49,12 @@ export async function touch(image: string): Promise<void> {
   await utimes(image, now, now);
 }
 
-async function buildImage({ tools, layers, cacheFolder }: ImageOptions, image: string): Promise<void> {
-  for (const name of await readdir(cacheFolder)) {
+async function buildImage({ tools, layers, cacheDirectory }: ImageOptions, image: string): Promise<void> {
+  for (const name of await readdir(cacheDirectory)) {
     // This process holds the lock, so any partial image was left by an interrupted build.
-    if (name.startsWith("draft.")) await removeDirectory(join(cacheFolder, name));
+    if (name.startsWith("draft.")) await removeDirectory(join(cacheDirectory, name));
   }
-  const draft = await mkdtemp(join(cacheFolder, "draft."));
+  const draft = await mkdtemp(join(cacheDirectory, "draft."));
   try {
     for (const subdirectory of ["root", "out"]) await mkdir(join(draft, subdirectory));
     await writeScript(join(draft, "image"), IMAGE_SCRIPT);
@@ -74,14 +74,14 @@ async function buildImage({ tools, layers, cacheFolder }: ImageOptions, image: s
   }
 }
 
-async function prune(cacheFolder: string, used: string): Promise<void> {
-  const names = (await readdir(cacheFolder)).filter((name) => /^[0-9a-f]{64}$/.test(name));
+async function prune(cacheDirectory: string, used: string): Promise<void> {
+  const names = (await readdir(cacheDirectory)).filter((name) => /^[0-9a-f]{64}$/.test(name));
   const dated = await Promise.all(
     names.map(async (name) => ({
-      path: join(cacheFolder, name),
-      mtimeMs: (await stat(join(cacheFolder, name))).mtimeMs,
+      path: join(cacheDirectory, name),
+      mtimeMs: (await stat(join(cacheDirectory, name))).mtimeMs,
     })),
   );
-  const old = dated.sort((left, right) => right.mtimeMs - left.mtimeMs).slice(KEPT_IMAGES);
+  const old = dated.sort((left, right) => right.mtimeMs - left.mtimeMs).slice(MAX_CACHED_IMAGES);
   for (const { path } of old) if (path !== used) await removeDirectory(path);
 }

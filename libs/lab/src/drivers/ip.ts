@@ -62,7 +62,7 @@ async function changeOne(fabric: string, action: FabricAction): Promise<void> {
       ]);
       await ip(["-n", fabric, "link", "set", action.bridge, "up"]);
       return;
-    case "add-cable": {
+    case "add-veth": {
       const { namespace, address } = action;
       const port = portName(action.machine);
       await ip([
@@ -82,7 +82,7 @@ async function changeOne(fabric: string, action: FabricAction): Promise<void> {
       await ip(["-n", namespace, "link", "set", "eth0", "address", address, "mtu", "1500", "up"]);
       return;
     }
-    case "remove-cable":
+    case "remove-veth":
       await removeVeth(fabric, action.machine);
       return;
     case "attach":

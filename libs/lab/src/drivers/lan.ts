@@ -15,41 +15,44 @@ const LISTENING = /started, version|^Serving HTTP/m;
 
 /** Adds the router and the laptop to a fabric that exists, and starts the router. Neither has an uplink. */
 export async function createLan(site: LanSite): Promise<void> {
-  const { names, folder } = site;
+  const { names, directory } = site;
   await addHost(names.fabric, "router", names.router, [site.router, site.secondNameServer]);
   await addHost(names.fabric, "laptop", names.laptop, [site.laptop]);
   await ip(["-n", names.laptop, "route", "add", "default", "via", site.router]);
   // A router without an uplink returns "network unreachable", so connections to the outside fail at once.
   await ip(["netns", "exec", names.router, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward"]);
-  await mkdir(join(folder, "router/www"), { recursive: true });
-  await writeFile(join(folder, "router/www/index.html"), `<h1>${site.outsideName}</h1>\n`);
-  await mkdir(join(folder, "laptop/home"), { recursive: true });
+  await mkdir(join(directory, "router/www"), { recursive: true });
+  await writeFile(join(directory, "router/www/index.html"), `<h1>${site.outsideName}</h1>\n`);
+  await mkdir(join(directory, "laptop/home"), { recursive: true });
   // The laptop must not use the host's resolver service, if there is one.
   const sources = (await readIfExists("/etc/nsswitch.conf")) ?? "";
-  await writeFile(join(folder, "laptop/nsswitch.conf"), sources.replace(/^hosts:.*$/m, "hosts: files dns"));
+  await writeFile(
+    join(directory, "laptop/nsswitch.conf"),
+    sources.replace(/^hosts:.*$/m, "hosts: files dns"),
+  );
   await startRouter(site, site.router);
 }
 
 /** Starts the router's programs, which must not be running, and waits until they listen. */
 export async function startRouter(site: LanSite, nameServer: string | undefined): Promise<void> {
-  await writeFile(join(site.folder, "laptop/resolv.conf"), nameServer ? `nameserver ${nameServer}\n` : "");
+  await writeFile(join(site.directory, "laptop/resolv.conf"), nameServer ? `nameserver ${nameServer}\n` : "");
   const programs = Object.entries(routerCommands(site, nameServer));
   await Promise.all(programs.map(([name, argv]) => startProgram(site, name, argv)));
 }
 
 /** Replaces the directory `path` of the router's web server with a copy of `source`. */
 export async function copyToWebRoot(site: LanSite, path: string, source: string): Promise<void> {
-  const target = join(site.folder, "router/www", path);
+  const target = join(site.directory, "router/www", path);
   await rm(target, { recursive: true, force: true });
   await cp(source, target, { recursive: true });
 }
 
 export function isInWebRoot(site: LanSite, path: string): Promise<boolean> {
-  return pathExists(join(site.folder, "router/www", path));
+  return pathExists(join(site.directory, "router/www", path));
 }
 
 async function startProgram(site: LanSite, name: string, argv: readonly string[]): Promise<void> {
-  const log = join(site.folder, "router", `${name}.log`);
+  const log = join(site.directory, "router", `${name}.log`);
   const child = await startDaemon(["nsenter", `--net=${NAMESPACES}/${site.names.router}`, ...argv], { log });
   const hasExited = (): boolean => child.exitCode !== null || child.signalCode !== null;
   await waitFor(async () => hasExited() || LISTENING.test(await readFile(log, "utf8")), {

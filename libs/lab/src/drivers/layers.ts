@@ -17,7 +17,7 @@ export interface RootOptions {
   /** Debian packages to install over it, in this order. */
   readonly debs: readonly string[];
   /** The directory in which package layers are cached by content hash. */
-  readonly cacheFolder: string;
+  readonly cacheDirectory: string;
   /** A script to run after the packages are installed. Its changes become one more layer. */
   readonly finish?: string;
   /** A script that imports the packages' container images. Its result stays outside the layers. */
@@ -34,7 +34,7 @@ export interface Root {
 }
 
 /** The number of most recently used layers to keep: enough for a node with every feature, and a few variants. */
-const KEPT_LAYERS = 12;
+const MAX_CACHED_LAYERS = 12;
 
 const CONTAINERD_DATA = "var/lib/containerd";
 const IMAGE_DIRECTORIES = ["usr/lib/cluster-os/images", "usr/lib/cluster-os/pod-images"];
@@ -49,9 +49,9 @@ export async function prepareRoot(options: RootOptions): Promise<Root> {
   await requireBaseTree(options.baseTree);
   const layers = [options.baseTree];
   let key = basename(options.baseTree);
-  const cacheFolder = resolve(options.cacheFolder);
-  await mkdir(cacheFolder, { recursive: true });
-  await using _lock = await acquireLock(`layers ${cacheFolder}`, {
+  const cacheDirectory = resolve(options.cacheDirectory);
+  await mkdir(cacheDirectory, { recursive: true });
+  await using _lock = await acquireLock(`layers ${cacheDirectory}`, {
     what: "the lab's package layers",
     timeoutMs: 300_000,
   });
@@ -61,7 +61,7 @@ export async function prepareRoot(options: RootOptions): Promise<Root> {
     what: string,
     write: (layer: string) => Promise<void>,
   ): Promise<string> => {
-    const layer = join(cacheFolder, name);
+    const layer = join(cacheDirectory, name);
     if (!(await pathExists(layer))) {
       options.onInstall?.(what);
       await write(layer);
@@ -74,7 +74,7 @@ export async function prepareRoot(options: RootOptions): Promise<Root> {
   const runFinishScript = async (script: string, what: string, images?: string): Promise<string> =>
     cached(await layerKey(`${key} ${FINISH_SCRIPT}`, script), what, (layer) =>
       writeLayer(
-        { name: basename(script), program: FINISH_SCRIPT, layers, layer, cacheFolder },
+        { name: basename(script), program: FINISH_SCRIPT, layers, layer, cacheDirectory },
         async (draft) => {
           if (images !== undefined) await cloneImages(images, join(draft, "data"));
           return [join(draft, "data"), script];
@@ -85,7 +85,7 @@ export async function prepareRoot(options: RootOptions): Promise<Root> {
   let images: string | undefined;
   for (const deb of options.debs) {
     key = await layerKey(key, deb);
-    const top = await cached(key, basename(deb), (layer) => install(deb, layers, layer, cacheFolder));
+    const top = await cached(key, basename(deb), (layer) => install(deb, layers, layer, cacheDirectory));
     layers.unshift(top);
     // Each import continues from the one before it, so that a changed package does not store the earlier images again.
     if (options.importImages !== undefined && (await addsImages(top, layers))) {
@@ -95,7 +95,7 @@ export async function prepareRoot(options: RootOptions): Promise<Root> {
   }
   if (options.finish !== undefined)
     layers.unshift(await runFinishScript(options.finish, "the packages' first-boot setup"));
-  await prune(cacheFolder, used);
+  await prune(cacheDirectory, used);
   for (const path of layers) requirePlainPath(path);
   return { layers, ...(images !== undefined && { images }) };
 }
@@ -123,17 +123,19 @@ async function install(
   deb: string,
   layers: readonly string[],
   layer: string,
-  cacheFolder: string,
+  cacheDirectory: string,
 ): Promise<void> {
   const { size } = await stat(deb);
-  const { bavail, bsize } = await statfs(cacheFolder);
+  const { bavail, bsize } = await statfs(cacheDirectory);
   // Packages are compressed to a third of their size or less.
   if (bavail * bsize < size * 5) {
-    throw new LabError(`${cacheFolder} has too little space to install ${basename(deb)}`, {
+    throw new LabError(`${cacheDirectory} has too little space to install ${basename(deb)}`, {
       hint: `free ${Math.ceil((size * 5) / 2 ** 20)} MiB there`,
     });
   }
-  await writeLayer({ name: basename(deb), program: INSTALL_SCRIPT, layers, layer, cacheFolder }, () => [deb]);
+  await writeLayer({ name: basename(deb), program: INSTALL_SCRIPT, layers, layer, cacheDirectory }, () => [
+    deb,
+  ]);
 }
 
 interface LayerOptions {
@@ -145,15 +147,15 @@ interface LayerOptions {
   readonly program: string;
   readonly layers: readonly string[];
   readonly layer: string;
-  readonly cacheFolder: string;
+  readonly cacheDirectory: string;
 }
 
 async function writeLayer(
-  { name, program, layers, layer, cacheFolder }: LayerOptions,
+  { name, program, layers, layer, cacheDirectory }: LayerOptions,
   extraArguments: (draft: string) => readonly string[] | Promise<readonly string[]>,
 ): Promise<void> {
-  const draft = await mkdtemp(join(cacheFolder, "draft."));
-  const log = join(cacheFolder, `${name}.log`);
+  const draft = await mkdtemp(join(cacheDirectory, "draft."));
+  const log = join(cacheDirectory, `${name}.log`);
   try {
     for (const subdirectory of ["upper", "work", "root", "data"]) await mkdir(join(draft, subdirectory));
     await writeScript(join(draft, "program"), program);
@@ -185,17 +187,17 @@ async function writeLayer(
 }
 
 /** Removes old layers, but none that is, or may be, the root of a running machine. */
-async function prune(cacheFolder: string, used: readonly string[]): Promise<void> {
-  const names = (await readdir(cacheFolder)).filter((name) => /^[0-9a-f]{64}$/.test(name));
+async function prune(cacheDirectory: string, used: readonly string[]): Promise<void> {
+  const names = (await readdir(cacheDirectory)).filter((name) => /^[0-9a-f]{64}$/.test(name));
   const dated = await Promise.all(
     names.map(async (name) => ({
-      path: join(cacheFolder, name),
-      mtimeMs: (await stat(join(cacheFolder, name))).mtimeMs,
+      path: join(cacheDirectory, name),
+      mtimeMs: (await stat(join(cacheDirectory, name))).mtimeMs,
     })),
   );
   const old = dated
     .sort((left, right) => right.mtimeMs - left.mtimeMs)
-    .slice(KEPT_LAYERS)
+    .slice(MAX_CACHED_LAYERS)
     .filter(({ path }) => !used.includes(path));
   if (old.length === 0) return;
   const mounts = await Promise.all((await allPids()).map((pid) => readIfExists(`/proc/${pid}/mountinfo`)));

@@ -22,10 +22,10 @@ export class NspawnDriver implements MachineDriver {
     this.#store = store;
   }
 
-  async boot(number: number, { make }: LabState): Promise<void> {
-    if (make.driver !== "nspawn")
-      throw new LabError(`the nspawn driver cannot boot a machine of a ${make.driver} lab`);
-    await bootMachine({ names: this.#names, store: this.#store, spec: make, number });
+  async boot(number: number, { make: spec }: LabState): Promise<void> {
+    if (spec.driver !== "nspawn")
+      throw new LabError(`the nspawn driver cannot boot a machine of a ${spec.driver} lab`);
+    await bootMachine({ names: this.#names, store: this.#store, spec, number });
   }
 
   async leader(number: number): Promise<ProcessRef | undefined> {

@@ -126,10 +126,10 @@ async function launch(
 
 async function awaitStart(leader: ProcessRef, paths: MachinePaths, number: number): Promise<void> {
   const state = await waitFor(
-    async () => ((await pathExists(paths.pidFile)) && "runs") || (!(await isAlive(leader)) && "ended"),
+    async () => ((await pathExists(paths.pidFile)) && "runs") || (!(await isAlive(leader)) && "exited"),
     { what: `QEMU of m${number}`, timeoutMs: START_TIMEOUT_MS, everyMs: 50 },
   );
-  if (state === "ended") throw await startError(paths, number);
+  if (state === "exited") throw await startError(paths, number);
 }
 
 async function startError(paths: MachinePaths, number: number): Promise<LabError> {

@@ -108,10 +108,10 @@ async function openConnection(target: SshTarget): Promise<void> {
     env: hostEnvironment(),
   });
   const outcome = await waitFor(
-    async () => ((await isListening(target.control)) && "open") || (hasExited(client) && "ended"),
+    async () => ((await isListening(target.control)) && "open") || (hasExited(client) && "exited"),
     { what: `a connection to m${target.number}`, timeoutMs: CONNECT_TIMEOUT_MS + 5000, everyMs: 50 },
   );
-  if (outcome === "ended") {
+  if (outcome === "exited") {
     throw new LabError(
       `m${target.number} cannot be reached by SSH: ${(await readFile(`${target.control}.log`, "utf8")).trim()}`,
     );
