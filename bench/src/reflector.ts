@@ -1,7 +1,7 @@
 /**
  * Measures how soon after a watch fault a change is observed by libs/kube's informer and by that of @kubernetes/client-node.
  *
- *     make bench-kube     or: node --conditions=@cluster-os/source bench/src/reflector.ts [--rounds N] [--patience SECONDS]
+ *     make bench-kube     or: node --conditions=@cluster-os/source bench/src/reflector.ts [--rounds N] [--timeout SECONDS]
  *
  * Both watch an in-memory API server, with their defaults. Prints Markdown on standard output and progress on
  * standard error; takes about five minutes, mostly waiting for timeouts.
@@ -14,10 +14,15 @@ import { CoreV1Api, KubeConfig, makeInformer, type V1ConfigMap } from "@kubernet
 import { markdownTable } from "./markdown.ts";
 
 const { values } = readArguments({
-  options: { rounds: { type: "string", default: "5" }, patience: { type: "string", default: "100" } },
+  options: {
+    rounds: { type: "string", default: "5" },
+    timeout: { type: "string", default: "100" },
+    // The earlier name of --timeout.
+    patience: { type: "string" },
+  },
 });
 const rounds = Number(values.rounds);
-const timeoutS = Number(values.patience);
+const timeoutS = Number(values.patience ?? values.timeout);
 
 /** Starts an informer that calls `onSeen` with every value that it observes. Returns a function that stops it. */
 type Implementation = (fake: FakeApiServer, onSeen: (value: string) => void) => Promise<() => Promise<void>>;
@@ -63,16 +68,16 @@ const theirs: Implementation = async (fake, onSeen) => {
 };
 
 const watchFault = (fault: WatchFault) => (fake: FakeApiServer) => fake.breakWatches(fault);
-const faults: readonly { readonly name: string; readonly act: (fake: FakeApiServer) => void }[] = [
-  { name: "none", act: () => {} },
-  { name: "the server ends the watch", act: watchFault({ kind: "end" }) },
-  { name: "connection reset", act: watchFault({ kind: "reset" }) },
-  { name: "line cut short", act: watchFault({ kind: "truncate" }) },
-  { name: "ERROR 410 in the watch", act: watchFault({ kind: "error", code: 410 }) },
-  { name: "ERROR 500 in the watch", act: watchFault({ kind: "error", code: 500 }) },
+const faults: readonly { readonly name: string; readonly inject: (fake: FakeApiServer) => void }[] = [
+  { name: "none", inject: () => {} },
+  { name: "the server ends the watch", inject: watchFault({ kind: "end" }) },
+  { name: "connection reset", inject: watchFault({ kind: "reset" }) },
+  { name: "line cut short", inject: watchFault({ kind: "truncate" }) },
+  { name: "ERROR 410 in the watch", inject: watchFault({ kind: "error", code: 410 }) },
+  { name: "ERROR 500 in the watch", inject: watchFault({ kind: "error", code: 500 }) },
   {
     name: "reset, then three times 503",
-    act: (fake) => {
+    inject: (fake) => {
       let left = 3;
       fake.faults = {
         ...NO_FAULTS,
@@ -81,11 +86,11 @@ const faults: readonly { readonly name: string; readonly act: (fake: FakeApiServ
       fake.breakWatches({ kind: "reset" });
     },
   },
-  { name: "silence", act: watchFault({ kind: "silence" }) },
+  { name: "silence", inject: watchFault({ kind: "silence" }) },
 ];
 
 const rows: string[][] = [];
-for (const { name, act: inject } of faults) {
+for (const { name, inject } of faults) {
   const [mine, bare] = [await times(ours, inject), await times(theirs, inject)];
   rows.push([name, ...cells(mine), ...cells(bare)]);
   process.stderr.write(`${name}: ${rows.at(-1)?.slice(1).join(" ")}\n`);

@@ -35,7 +35,7 @@ try {
   const replica = await openNode(leader);
   for (const options of others) followers.push(await startNode(options));
   await replica.lead({ epoch: 1, replicas: IDS, mayFound: true }, signal);
-  const state = join(leader.folder, "state");
+  const state = join(leader.directory, "state");
   const rows = [
     ["flushed locally", ...latencyCells(await flushLocally(join(directory, "alone")))],
     [`${perSecond} jobs/s`, ...latencyCells(await burst(replica, state, 1, 1000 / perSecond))],

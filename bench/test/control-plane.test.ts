@@ -24,7 +24,7 @@ describe("formationS", () => {
 });
 
 describe("controlPlaneRows", () => {
-  const loss = { silentMs: 4000, controllersMs: 17_000 };
+  const loss = { writeGapMs: 4000, controllersMs: 17_000 };
   const rows = controlPlaneRows(
     [
       {

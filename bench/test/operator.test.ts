@@ -50,7 +50,7 @@ describe("the operator's activity", () => {
     expect(total(samples, "rest_client_requests_total", { method: "PATCH" })).to.equal(8);
     expect(total(samples, "rest_client_requests_total")).to.equal(12);
     expect(total(samples, "up")).to.equal(1);
-    expect(total(samples, "unheard_of")).to.equal(0);
+    expect(total(samples, "unknown_metric")).to.equal(0);
   });
 
   it("is the difference between two snapshots, and excludes Lease renewals from the writes", () => {

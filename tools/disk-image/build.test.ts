@@ -9,18 +9,18 @@ import { REPOSITORY } from "../deb/args.ts";
 const JOIN_KEY = Buffer.alloc(32, 7).toString("base64");
 
 describe("the disk image build", () => {
-  let folder = "";
-  beforeEach(async () => (folder = await mkdtemp(join(tmpdir(), "disk-image-"))));
-  afterEach(() => rm(folder, { recursive: true }));
+  let directory = "";
+  beforeEach(async () => (directory = await mkdtemp(join(tmpdir(), "disk-image-"))));
+  afterEach(() => rm(directory, { recursive: true }));
 
   const run = (program: string, args: readonly string[], env = {}) =>
     execa(program, args, {
       cwd: REPOSITORY,
       reject: false,
-      env: { CLUSTER_OS_CACHE: join(folder, "cache"), ...env },
+      env: { CLUSTER_OS_CACHE: join(directory, "cache"), ...env },
     });
   const configFile = async (content: string | Buffer): Promise<string> => {
-    const path = join(folder, "my settings.yaml");
+    const path = join(directory, "my settings.yaml");
     await writeFile(path, content);
     return path;
   };
@@ -42,9 +42,9 @@ describe("the disk image build", () => {
     [["image"], { CLUSTER_OS_ARCH: "riscv64" }, "arm64"],
     [["usb", "missing.yaml"], {}, "missing.yaml cannot be used: it cannot be read"],
   ] as const) {
-    it(`refuses ${JSON.stringify({ args, env })} before it builds anything`, async () => {
+    it(`rejects ${JSON.stringify({ args, env })} before it builds anything`, async () => {
       const { exitCode, stderr } = await run("tools/disk-image/build.sh", args, env);
-      expect({ exitCode, files: await readdir(folder) }).to.deep.equal({ exitCode: 2, files: [] });
+      expect({ exitCode, files: await readdir(directory) }).to.deep.equal({ exitCode: 2, files: [] });
       expect(stderr).to.include(message);
     });
   }
@@ -54,7 +54,7 @@ describe("the disk image build", () => {
     const { exitCode, stderr } = await run("tools/disk-image/build.sh", ["usb", path]);
     expect(exitCode).to.equal(2);
     expect(stderr).to.include("line 2").and.not.include(JOIN_KEY);
-    expect(await readdir(folder)).not.to.include("cache");
+    expect(await readdir(directory)).not.to.include("cache");
   });
 
   for (const [what, content, mode] of [

@@ -23,7 +23,7 @@ export async function builderKey(): Promise<string> {
 /** A directory of indexed channels with the packages of the requests. Needs their channels, unless it is cached. */
 export async function buildMirror(requests: readonly object[]): Promise<string> {
   const key = keyOf(JSON.stringify(requests), await builderKey());
-  const folder = await cachedBuild(join(CACHE, "environments/mirror"), key, async (draft) => {
+  const mirror = await cachedBuild(join(CACHE, "environments/mirror"), key, async (draft) => {
     const work = join(draft, "work");
     const args = ["mirror", "--work", work, "--out", join(draft, "channels")];
     for (const [index, request] of requests.entries()) {
@@ -34,5 +34,5 @@ export async function buildMirror(requests: readonly object[]): Promise<string> 
     await execa(BUILDER, args, { stdout: "ignore" });
     await rm(work, { recursive: true });
   });
-  return join(folder, "channels");
+  return join(mirror, "channels");
 }

@@ -11,7 +11,7 @@ const RESTART = ["stop", "daemon-reload", "start"];
 describe("the GPUs of NVIDIA's device plugin", () => {
   let root: string;
 
-  async function place(path: string, text = ""): Promise<void> {
+  async function writeBelowRoot(path: string, text = ""): Promise<void> {
     await mkdir(dirname(join(root, path)), { recursive: true });
     await writeFile(join(root, path), text, { mode: 0o755 });
   }
@@ -29,8 +29,8 @@ describe("the GPUs of NVIDIA's device plugin", () => {
 
   beforeEach(async () => {
     root = await mkdtemp(join(tmpdir(), "pod-gpus-"));
-    await place("bin/systemctl", '#!/bin/sh\necho "$1"\n');
-    for (const name of ["nvidia1", "nvidia10", "nvidiactl"]) await place(`dev/${name}`);
+    await writeBelowRoot("bin/systemctl", '#!/bin/sh\necho "$1"\n');
+    for (const name of ["nvidia1", "nvidia10", "nvidiactl"]) await writeBelowRoot(`dev/${name}`);
   });
   afterEach(() => rm(root, { recursive: true }));
 
@@ -39,12 +39,12 @@ describe("the GPUs of NVIDIA's device plugin", () => {
   });
 
   it("are those that SLURM does not have, and none while that is unknown", async () => {
-    await place("usr/sbin/slurmd");
+    await writeBelowRoot("usr/sbin/slurmd");
     expect(await choose()).to.deep.equal({ calls: [], gpus: [] });
-    await place(JOBS, "/dev/nvidia10\n");
+    await writeBelowRoot(JOBS, "/dev/nvidia10\n");
     expect(await choose()).to.deep.equal({ calls: RESTART, gpus: ["nvidia1"] });
     expect(await choose()).to.deep.equal({ calls: [], gpus: ["nvidia1"] });
-    await place(JOBS, "/dev/nvidia1\n/dev/nvidia10\n");
+    await writeBelowRoot(JOBS, "/dev/nvidia1\n/dev/nvidia10\n");
     expect(await choose()).to.deep.equal({ calls: ["stop"], gpus: [] });
   });
 });

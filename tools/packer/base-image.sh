@@ -7,7 +7,7 @@ out=$(readlink -m "${1:?usage: base-image.sh OUT}")
 . tools/disk-image/lib.sh
 require_root "to create files with their owners and modes"
 
-make_work "$cache/packer"
+create_work_directory "$cache/packer"
 TOOLS=$(tools/vm-image/build.sh tools)
 export DRAFT=$work TOOLS
 

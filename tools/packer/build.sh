@@ -81,7 +81,7 @@ choose_packages
 require_packer
 require_root "to run QEMU from the tools tree"
 
-make_work "$dist/packer"
+create_work_directory "$dist/packer"
 use_tools_tree
 prepare "$template"
 mkdir "$work/upload/debs"

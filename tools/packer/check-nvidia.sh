@@ -7,7 +7,7 @@ series=${1:-550}
 require_nvidia_series "$series"
 require_root "to create a chroot"
 
-make_work /var/tmp
+create_work_directory /var/tmp
 cp infra/systemd/libexec/nvidia-driver "$work/"
 sed "s|^URIs: .*/debian$|URIs: $(debian_mirror)|" infra/image/apt/debian.sources >"$work/debian.sources"
 in_new_chroot trixie ca-certificates,kmod "

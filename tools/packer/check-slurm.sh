@@ -6,7 +6,7 @@ set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/lib.sh"
 require_root "to create a chroot"
 
-make_work /var/tmp
+create_work_directory /var/tmp
 cp -r infra/image "$work/"
 # shellcheck disable=SC2016
 in_new_chroot bookworm ca-certificates,systemd '

@@ -31,8 +31,8 @@ require_nvidia_series() {
   [[ $1 =~ ^(535|550)$ ]] || fail "NVIDIA_SERIES is $1. Use 535 or 550." 2
 }
 
-# make_work PARENT: sets $work to a new directory that is removed when the script ends.
-make_work() {
+# create_work_directory PARENT: sets $work to a new directory that is removed when the script ends.
+create_work_directory() {
   mkdir -p "$1"
   work=$(mktemp -d "$1/.packer.XXXXXX")
   trap 'rm -rf --one-file-system "$work"' EXIT

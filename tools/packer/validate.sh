@@ -10,7 +10,7 @@ fi
 require_packer
 
 for template in "${templates[@]}"; do (
-  make_work "${TMPDIR:-/tmp}"
+  create_work_directory "${TMPDIR:-/tmp}"
   prepare "$template"
   # Packer would download a checksum list, so an empty file takes the place of the base image.
   : >"$work/base"

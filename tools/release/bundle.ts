@@ -17,7 +17,7 @@ const UPGRADES_FROM = "0.1.0";
 const MANIFEST = "manifest.json";
 /** Nodes cannot transfer a bundle of 2 GiB. The rest is for the manifest and tar's headers. */
 const MAX_PACKAGE_BYTES = 2 ** 31 - 2 ** 23;
-/** The architecture whose packages are where release 0.1.0 looks for them. */
+/** The architecture whose packages are at the paths that release 0.1.0 reads. */
 const BASE_ARCHITECTURE = "amd64";
 
 interface Package {

@@ -33,7 +33,7 @@ describe("the lab's package lists", () => {
     expect(hardwarePackages).to.have.members(stickPackages.filter((name) => HARDWARE.test(name)));
   });
 
-  it("add no test tool that the stick has or that a Cluster-OS package asks for", () => {
+  it("add no test tool that the stick has or that a Cluster-OS package depends on", () => {
     const requested = globSync("infra/deb/*/control", { cwd: REPOSITORY })
       .flatMap(entriesOf)
       .filter((line) => /^(Depends|Recommends):/.test(line))
@@ -80,15 +80,20 @@ describe("derive.sh", function () {
     const issue = await readFile(join(base, "etc/issue"), "utf8");
     const changes = "echo more >>/etc/issue && rm /usr/bin/tac && chmod 700 /usr/bin/yes";
     await execa(join(import.meta.dirname, "derive.sh"), [base, out, "sh", "-c", changes]);
-    const factsOf = async (tree: string) => ({
+    const inspectTree = async (tree: string) => ({
       issue: await readFile(join(tree, "etc/issue"), "utf8"),
       hasTac: existsSync(join(tree, "usr/bin/tac")),
       mode: (await stat(join(tree, "usr/bin/yes"))).mode & 0o777,
       inode: (await stat(join(tree, "usr/bin/bash"))).ino,
     });
-    const { inode, ...original } = await factsOf(base);
+    const { inode, ...original } = await inspectTree(base);
     expect(original).to.deep.equal({ issue, hasTac: true, mode: 0o755 });
-    expect(await factsOf(out)).to.deep.equal({ issue: `${issue}more\n`, hasTac: false, mode: 0o700, inode });
+    expect(await inspectTree(out)).to.deep.equal({
+      issue: `${issue}more\n`,
+      hasTac: false,
+      mode: 0o700,
+      inode,
+    });
     expect(readdirSync(directory)).to.deep.equal(["tree"]);
   });
 });

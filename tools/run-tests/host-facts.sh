@@ -3,19 +3,19 @@
 # Nx hashes the output (nx.json, "host"), so a result is never replayed on a host where one of these differs.
 cd "$(dirname "$(readlink -f "$0")")/../.." || exit
 
-# The names of built programs and trees hold the hash of their sources.
+# The names of built programs and trees contain the hash of their sources.
 built() { if [ -e "$1" ]; then echo "${1#*/cluster-os/} exists"; else echo "missing"; fi; }
 works() { if "$@" >/dev/null 2>&1; then echo "$* works"; else echo "$* fails"; fi; }
-given() { if [ -n "$1" ]; then stat -L --format='%n %s %Y' "$1" 2>&1; else echo "not given"; fi; }
+configured() { if [ -n "$1" ]; then stat -L --format='%n %s %Y' "$1" 2>&1; else echo "not given"; fi; }
 
 id -u
 uname -r
 node --version
 built "$(tools/kube/build.sh --path)"
 built "$(tools/root-tree/build.sh --path)"
-given "${HYPERKUBE:-}"
-given "${SLURM_TREE:-}"
-given "${K3S_BINARY:-}"
+configured "${HYPERKUBE:-}"
+configured "${SLURM_TREE:-}"
+configured "${K3S_BINARY:-}"
 works test -c /dev/net/tun
 works test -d /sys/module/wireguard
 works unshare --net --mount --pid --fork true

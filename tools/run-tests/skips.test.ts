@@ -44,7 +44,7 @@ describe("skipped tests", () => {
       test: "a suite is not tested here: this machine's kernel has no WireGuard",
       exitCode: 0,
     },
-    { stage: "unit", test: "a suite is not tested here: it makes a network namespace", exitCode: 1 },
+    { stage: "unit", test: "a suite is not tested here: it creates a network namespace", exitCode: 1 },
     { stage: "vm", test: VM, exitCode: 0 },
     { stage: "smoke", test: VM, exitCode: 1 },
   ];
@@ -59,11 +59,11 @@ describe("skipped tests", () => {
   it("are listed before the table of times, and counted in the last line", () => {
     const results = [
       { name: "lint", counts: ONE_PASSED, seconds: 61.2 },
-      { name: "unit", counts: { ...ONE_PASSED, skips: [K3S, "a real server answers"] }, seconds: 200 },
+      { name: "unit", counts: { ...ONE_PASSED, skips: [K3S, "a real server responds"] }, seconds: 200 },
     ];
     expect(report(results, 201)).to.deep.equal([
       `skipped: ${K3S} (k3s is not in a package registry; set K3S_BINARY to run this test)`,
-      "skipped: a real server answers (this would fail in CI)",
+      "skipped: a real server responds (this would fail in CI)",
       "",
       "lint      61 s   1 passed, 0 failed, 0 skipped",
       "unit     200 s   1 passed, 0 failed, 2 skipped",

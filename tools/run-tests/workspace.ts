@@ -39,7 +39,7 @@ export async function listProjects(): Promise<readonly Project[]> {
 }
 
 /** Where tools/test/reporter.cjs leaves a target's counts: the target's output of such a name, or the default file. */
-export function resultsFile({ directory: folder, targets }: Project, target: string): string {
+export function resultsFile({ directory, targets }: Project, target: string): string {
   const output = targets[target]?.outputs?.find((path) => path.endsWith("-results.json"));
-  return join(root, (output ?? "{projectRoot}/dist/test-results.json").replace("{projectRoot}", folder));
+  return join(root, (output ?? "{projectRoot}/dist/test-results.json").replace("{projectRoot}", directory));
 }

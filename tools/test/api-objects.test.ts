@@ -201,7 +201,7 @@ describe("objects of libs/api on a real API server", function () {
         ...options,
       ],
     ];
-    const lease = { spec: { holderIdentity: "somebody" } };
+    const lease = { spec: { holderIdentity: "another-holder" } };
     const status = { status: { roles: ["worker"] } };
     const cases: readonly { name: string; args: readonly string[]; rejection: string | undefined }[] = [
       {

@@ -60,7 +60,7 @@ describe("reserve-ports", function () {
   const table = [
     ["denies a user only the services' ports", `denied 10000 INET STREAM ${SERVICES} ${USERS}`, SERVICES],
     [
-      "keeps only the ports that carry secrets outside a pool",
+      "reserves only the ports that carry secrets outside a pool",
       `mode Fixed; denied 10000 INET STREAM ${SERVICES}`,
       "6817 6818 6819 6820 8688",
     ],
@@ -70,7 +70,7 @@ describe("reserve-ports", function () {
       "293 294 8691 8692 8693",
     ],
     ["covers IPv6", `denied 10000 INET6 STREAM ${SERVICES} ${USERS}`, SERVICES],
-    ["tells UDP from TCP", "denied 10000 INET DGRAM 6817 8686 51820", "8686 51820"],
+    ["distinguishes UDP from TCP", "denied 10000 INET DGRAM 6817 8686 51820", "8686 51820"],
     [
       "denies local users and subordinate UIDs",
       "for uid in 1000 100000; do denied $uid INET STREAM 6817; done",

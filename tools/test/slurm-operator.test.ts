@@ -213,14 +213,14 @@ describe("slurm-operator's permissions on a real API server", function () {
           kind: "Secret",
           metadata: { name, namespace: "default" },
           type: "Opaque",
-          stringData: { password: "of a person" },
+          stringData: { password: "user-password-1" },
         });
         expect(created.isDone, created.stderr).to.equal(true);
         const as = (type: string) => ({ ...slurmTokenSecretObject({ ...owner, name }, credentials), type });
         for (const type of [token.type, "Opaque"]) {
           const { isDone, stdout, stderr } = await apply(as(type));
           expect(isDone).to.equal(false);
-          expect(stdout + stderr).not.to.contain("of a person");
+          expect(stdout + stderr).not.to.contain("user-password-1");
         }
       });
 

@@ -19,7 +19,7 @@ export interface Subject {
 /** The recovery times after the leading server fails, in milliseconds since its power was cut. */
 export interface Recovery {
   /** The longest time without an acknowledged write on another server. */
-  readonly silentMs: number;
+  readonly writeGapMs: number;
   /** The time until another kube-controller-manager is the leader. */
   readonly controllersMs: number;
   /** The same for the operator, if its leader ran on the failed machine. */
@@ -60,10 +60,10 @@ export async function failLeader(subject: Subject): Promise<Recovery> {
         })
       : undefined,
   ]);
-  const silentMs = await writes.stop(cutAt);
+  const writeGapMs = await writes.stop(cutAt);
   await victim.machine.start();
   return {
-    silentMs,
+    writeGapMs,
     controllersMs,
     ...(operatorMs === undefined ? {} : { operatorMs }),
     ...(votersMs === undefined ? {} : { votersMs }),

@@ -18,7 +18,10 @@ export function controlPlaneRows(
 ): readonly (readonly string[])[] {
   const metrics: readonly (readonly [string, (of: Measured) => readonly (number | undefined)[]])[] = [
     [`power-on to ${sizes.servers} servers Ready`, ({ upS }) => upS.map((s) => s * 1000)],
-    ["server failure: longest gap between writes", ({ losses }) => losses.map(({ silentMs }) => silentMs)],
+    [
+      "server failure: longest gap between writes",
+      ({ losses }) => losses.map(({ writeGapMs }) => writeGapMs),
+    ],
     [
       "server failure: new kube-controller-manager leader",
       ({ losses }) => losses.map((l) => l.controllersMs),

@@ -18,7 +18,7 @@ export function rateOf({ bytes, ms }: Pick<Transfer, "bytes" | "ms">): number {
 
 /** Returns one row per transport, in the order of first measurement. */
 export function transportRows(transfers: readonly Transfer[]): readonly (readonly string[])[] {
-  const groups = Map.groupBy(transfers, ({ transport: carrier }) => carrier);
+  const groups = Map.groupBy(transfers, ({ transport }) => transport);
   const [first] = groups.values();
   const plain = median((first ?? []).map(rateOf));
   return [...groups].map(([{ name }, group]) => {

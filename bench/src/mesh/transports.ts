@@ -9,15 +9,15 @@ import { ENDS, ip, type VethPair, type End } from "./veth-pair.ts";
 import type { TunnelConfig } from "./roles.ts";
 
 /**
- * The transports to compare: the plain veth pair, and WireGuard in the kernel or in userspace ("program"), configured either by
+ * The transports to compare: the plain veth pair, and WireGuard in the kernel or in userspace, configured either by
  * Cluster-OS's drivers or with wg(8) ("hand").
  */
 export const TRANSPORTS = [
   { name: "plain veth" },
   { name: "WireGuard in the kernel", where: "kernel", by: "driver" },
   { name: "the same, with wg(8)", where: "kernel", by: "hand" },
-  { name: "wireguard-go", where: "program", by: "driver" },
-  { name: "the same, with wg(8)", where: "program", by: "hand" },
+  { name: "wireguard-go", where: "userspace", by: "driver" },
+  { name: "the same, with wg(8)", where: "userspace", by: "hand" },
 ] as const;
 export type Transport = (typeof TRANSPORTS)[number];
 export type Tunnel = Extract<Transport, { readonly where: string }>;

@@ -66,7 +66,7 @@ export function fakeFleet(count: number, peers: number, nowIso: string): readonl
       },
       bootstrapStatus: {
         conditions: [
-          condition("Member", "Joined", "this machine takes part", nowIso),
+          condition("Member", "Joined", "this node is a member", nowIso),
           condition("IdentityVerified", "Admitted", "its key was admitted", nowIso),
         ],
       },

@@ -68,12 +68,12 @@ export const PHASE_HEADERS = [
 ] as const;
 
 export function phaseRow({ name, activity, after }: Phase): readonly string[] {
-  const { seconds, reconciles, retries, patches, posts, gets, patchLatencyMs: answerMs, cpuShare } = activity;
+  const { seconds, reconciles, retries, patches, posts, gets, patchLatencyMs, cpuShare } = activity;
   return [
     name,
     seconds.toFixed(0),
     ...[reconciles, retries, patches, posts, gets].map(String),
-    Number.isNaN(answerMs) ? "" : answerMs.toFixed(0),
+    Number.isNaN(patchLatencyMs) ? "" : patchLatencyMs.toFixed(0),
     (cpuShare * 100).toFixed(1),
     ...[after.usage.pssKib * 1024, after.usage.rssKib * 1024, after.charged].map((bytes) =>
       (bytes / 2 ** 20).toFixed(0),

@@ -13,12 +13,12 @@ import {
 export interface NodeOptions {
   readonly self: string;
   /** Contains the replicated directory, `state`, and the replica's store. */
-  readonly folder: string;
+  readonly directory: string;
   readonly addresses: Readonly<Record<string, { readonly host: string; readonly port: number }>>;
   readonly credentials: Credentials;
 }
 
-export async function openNode({ self, folder, addresses, credentials }: NodeOptions): Promise<Replica> {
+export async function openNode({ self, directory, addresses, credentials }: NodeOptions): Promise<Replica> {
   const own = addresses[self];
   if (!own) throw new Error(`${self} has no address`);
   const transport = await openTlsTransport({
@@ -32,9 +32,9 @@ export async function openNode({ self, folder, addresses, credentials }: NodeOpt
   return openReplica({
     self,
     name: "slurmctld",
-    directory: join(folder, "state"),
+    directory: join(directory, "state"),
     order: slurmReadingOrder,
-    store: await openDirectoryStore({ folder: join(folder, "store"), name: "slurmctld" }),
+    store: await openDirectoryStore({ folder: join(directory, "store"), name: "slurmctld" }),
     transport,
     logger: silentLogger,
   });

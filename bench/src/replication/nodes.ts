@@ -17,7 +17,7 @@ export async function nodeOptions(root: string): Promise<readonly NodeOptions[]>
   return IDS.map((self) => {
     const directory = join(root, self);
     mkdirSync(join(directory, "state"), { recursive: true });
-    return { self, folder: directory, addresses, credentials: authority.issue(self) };
+    return { self, directory, addresses, credentials: authority.issue(self) };
   });
 }
 

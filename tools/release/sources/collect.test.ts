@@ -41,7 +41,7 @@ describe("a release's sources", function () {
   let server: Server;
   let requests: string[] = [];
   let damaged = "";
-  let refused = "";
+  let forbidden = "";
   const dist = (...path: string[]) => join(repository, "dist", ...path);
   const sourcesFor = (archive: string) =>
     `Types: deb\nURIs: http://127.0.0.1:${(server.address() as AddressInfo).port}/${archive}\nSuites: ./\nTrusted: yes\n`;
@@ -72,7 +72,7 @@ describe("a release's sources", function () {
     server = createServer(({ url = "" }, response) => {
       const file = join(directory, decodeURIComponent(url));
       if (!existsSync(file)) return void response.writeHead(404).end();
-      if (basename(file) === refused) return void response.writeHead(403).end();
+      if (basename(file) === forbidden) return void response.writeHead(403).end();
       requests.push(basename(file));
       response.end(basename(file) === damaged ? readFileSync(file).reverse() : readFileSync(file));
     });
@@ -85,7 +85,7 @@ describe("a release's sources", function () {
       "snapshot.sources": sourcesFor("snapshot"),
     });
     releaseWith(debianPackage("one=1:1.0", "two=2.0+b"));
-    [requests, damaged, refused] = [[], "", ""];
+    [requests, damaged, forbidden] = [[], "", ""];
   });
   after(() => {
     server.close();
@@ -144,7 +144,7 @@ describe("a release's sources", function () {
       .map((one) => ({ ...one, copyleft: true })) as [Component, Component];
     const packages = debianPackage("one=1:1.0", "two=2.0+b", "two=1.0", "removed=1", "unrelated=1");
     releaseWith(packages, { ...first, checksum: "h1:other" }, second);
-    [refused, damaged] = ["two_2.0+b.tar.xz", "one_1.0.tar.xz"];
+    [forbidden, damaged] = ["two_2.0+b.tar.xz", "one_1.0.tar.xz"];
     expect(await failure(collect()))
       .to.match(/^ {2}two=2\.0\+b: .*\(403 /m)
       .and.match(/^ {2}one=1:1\.0: .*\(Hash Sum mismatch/m)

@@ -1,4 +1,4 @@
-/** The files of a release that say which sources belong to it, and where they are. */
+/** The files of a release that list its sources and their locations. */
 import type { Component } from "../../licenses/components.ts";
 import { ReleaseError } from "../error.ts";
 import type { Artifact } from "../sbom.ts";
