@@ -39,7 +39,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
       "environments/pytorch",
       "faults/flapping",
       "formation/growth",
-      "formation/merger",
+      "formation/merge",
       "pool/pool",
       "recovery/after-recovery",
       "recovery/recover-from-a-copy",

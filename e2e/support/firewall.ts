@@ -12,7 +12,7 @@ export async function listenOn(machine: string, port: number): Promise<void> {
     "systemd-run",
     "--quiet",
     "--collect",
-    `--unit=answer-${port}`,
+    `--unit=listener-${port}`,
     ...socat,
   ]);
 }

@@ -37,7 +37,7 @@ const agent = new Agent({
 });
 
 const acknowledged: number[] = [];
-const refused: Record<string, number> = {};
+const failed: Record<string, number> = {};
 let [lastAt, longestGapMs] = [performance.now(), 0];
 let isStopping = false;
 process.once("SIGTERM", () => (isStopping = true));
@@ -55,7 +55,7 @@ while (!isStopping) {
 await Promise.all(inFlight);
 agent.destroy();
 const seconds = (performance.now() - startedAt) / 1_000;
-console.log(JSON.stringify({ acknowledged, refused, seconds, longestGapMs }));
+console.log(JSON.stringify({ acknowledged, failed, seconds, longestGapMs }));
 
 function startWrite(number: number): void {
   const write: Promise<void> = create(`write-${number}`)
@@ -73,7 +73,7 @@ function acknowledge(number: number): void {
 }
 
 function countFailure(reason: string): void {
-  refused[reason] = (refused[reason] ?? 0) + 1;
+  failed[reason] = (failed[reason] ?? 0) + 1;
 }
 
 /** Creates a ConfigMap, and returns the HTTP status once the whole response has arrived. */

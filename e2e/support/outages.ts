@@ -16,7 +16,7 @@ export function tolerateOutages(timeoutMs: number): void {
   toleratedMs = timeoutMs;
 }
 
-/** Repeats `attempt` while its error is transient. `isRepeat` tells it that an earlier attempt may have been applied. */
+/** Repeats `attempt` while its error is transient. `isRepeat` means that an earlier attempt may have been applied. */
 export async function retryWhile<T>(
   isTransient: (message: string) => boolean,
   attempt: (isRepeat: boolean) => Promise<T>,

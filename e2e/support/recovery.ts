@@ -16,7 +16,7 @@ export function readChecksums(machine: Machine, directory: string): Promise<stri
   return machine.run(["timeout", "120", "sh", "-ec", CHECKSUMS, directory]);
 }
 
-/** Waits until the lost nodes count as failed, and recovers the files. Returns the command's output. */
+/** Waits until the unreachable nodes count as failed, and recovers the files. Returns the command's output. */
 export async function recoverStorage({ name }: Machine): Promise<string> {
   const recover = ["recover", name, "--storage"];
   await eventually(

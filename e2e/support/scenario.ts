@@ -29,7 +29,7 @@ export async function tearDownLab(this: Mocha.Context): Promise<void> {
   // Thousands of jobs leave 60,000 files. Removing them takes two minutes on a busy host whose disk discards every freed block.
   this.timeout(5 * MINUTE_MS);
   const suite = this.test?.parent;
-  if (suite && hasFailure(suite)) await keepJournals(suite);
+  if (suite && hasFailure(suite)) await saveSuiteJournals(suite);
   if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
 }
 
@@ -37,7 +37,7 @@ export async function tearDownLab(this: Mocha.Context): Promise<void> {
 export async function keepJournalsIfFailed(this: Mocha.Context): Promise<void> {
   let suite = this.test?.parent;
   while (suite?.parent && !suite.parent.root) suite = suite.parent;
-  if (suite && hasFailedTest(suite)) await keepJournals(suite);
+  if (suite && hasFailedTest(suite)) await saveSuiteJournals(suite);
 }
 
 function hasFailedTest({ tests, suites }: Mocha.Suite): boolean {
@@ -50,7 +50,7 @@ function hasFailure({ tests, suites }: Mocha.Suite): boolean {
   return tests.some(hasNotPassed) || suites.some(hasFailure);
 }
 
-function keepJournals({ file = "scenario" }: Mocha.Suite): Promise<void> {
+function saveSuiteJournals({ file = "scenario" }: Mocha.Suite): Promise<void> {
   return saveJournals(`${basename(dirname(file))}-${basename(file, ".test.ts")}`);
 }
 

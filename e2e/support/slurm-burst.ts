@@ -16,8 +16,8 @@ const scriptFor = (name: string): string =>
     `exec > ${ACKNOWLEDGED}`,
     `for i in $(seq ${SECONDS * 10}); do`,
     `if [ -e ${STOP} ]; then exit; fi`,
-    "asked=$(date +%s%3N)",
-    `id=$(sbatch --parsable --hold --job-name=${name} --chdir=/tmp --wrap=true) && echo "$id $asked $(date +%s%3N)"`,
+    "submitted=$(date +%s%3N)",
+    `id=$(sbatch --parsable --hold --job-name=${name} --chdir=/tmp --wrap=true) && echo "$id $submitted $(date +%s%3N)"`,
     "sleep 0.1",
     "done",
   ].join("\n");

@@ -20,9 +20,9 @@ ok, failed, errors, at = collections.Counter(), collections.Counter(), [], 0
 while not os.path.exists(${JSON.stringify(STOP)}):
     name, argv = order["commands"][at % len(order["commands"])]
     started, at = time.monotonic(), at + 1
-    ended = subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-    (failed if ended.returncode else ok)[name] += 1
-    if ended.returncode: errors.append(f"{name}: {ended.stderr.strip()[-200:]}")
+    result = subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    (failed if result.returncode else ok)[name] += 1
+    if result.returncode: errors.append(f"{name}: {result.stderr.strip()[-200:]}")
     time.sleep(max(0, order["everyMs"] / 1000 - (time.monotonic() - started)))
 with open(order["result"] + ".draft", "w") as file: json.dump({"ok": ok, "failed": failed, "errors": errors[:8]}, file)
 os.rename(order["result"] + ".draft", order["result"])

@@ -36,20 +36,20 @@ ${stop}
 used=$(du --summarize --total --block-size=1M "$@" | tail -n 1 | cut -f 1)
 mkdir -p ${DISK}
 mount -t tmpfs -o mode=755,size=$((used + ${SPARE_MIB}))m small-disk ${DISK}
-for folder in "$@"; do
-  mkdir -p "${DISK}$folder"
-  cp --archive --no-target-directory "$folder" "${DISK}$folder"
-  mount --bind "${DISK}$folder" "$folder"
+for directory in "$@"; do
+  mkdir -p "${DISK}$directory"
+  cp --archive --no-target-directory "$directory" "${DISK}$directory"
+  mount --bind "${DISK}$directory" "$directory"
 done
 ${start}
 `;
 
 const moveOut = ({ stop, start }: Contents): string => `set -eu
 ${stop}
-for folder in "$@"; do
-  umount "$folder"
-  find "$folder" -mindepth 1 -delete
-  cp --archive --no-target-directory "${DISK}$folder" "$folder"
+for directory in "$@"; do
+  umount "$directory"
+  find "$directory" -mindepth 1 -delete
+  cp --archive --no-target-directory "${DISK}$directory" "$directory"
 done
 umount ${DISK}
 ${start}

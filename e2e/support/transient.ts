@@ -1,4 +1,4 @@
-/** Recognizes failures that say nothing about the behavior under test: the API or slurmctld was briefly unavailable. */
+/** Recognizes failures that are unrelated to the behavior under test: the API or slurmctld was briefly unavailable. */
 
 const API_UNAVAILABLE: readonly RegExp[] = [
   /no server is ready|connection refused|connection to the server .* was refused/,

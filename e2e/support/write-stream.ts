@@ -9,7 +9,7 @@ const SCRIPT = "/run/object-writer.ts";
 export interface WriteStreamResult {
   readonly acknowledged: readonly number[];
   /** The number of failed writes, by HTTP status or error. */
-  readonly refused: Readonly<Record<string, number>>;
+  readonly failed: Readonly<Record<string, number>>;
   readonly seconds: number;
   /** The longest time between two acknowledged writes, in milliseconds. */
   readonly longestGapMs: number;

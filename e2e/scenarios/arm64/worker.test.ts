@@ -115,7 +115,7 @@ function machineOfJob(run: Run, ...options: readonly string[]): Promise<string> 
   return run("timeout", "600", "srun", "--immediate=300", "--chdir=/tmp", ...options, "uname", "--machine");
 }
 
-/** Creates a pod that asks for ARM64, and waits until it has reached `phase` on the worker. */
+/** Creates a pod that requests ARM64, and waits until it has reached `phase` on the worker. */
 async function runPod(name: string, container: object, phase: "Running" | "Succeeded"): Promise<Pod> {
   const node = await worker();
   await kubectl("delete", "pod", name, "--ignore-not-found", "--grace-period=1");

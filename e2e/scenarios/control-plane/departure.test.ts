@@ -89,7 +89,7 @@ describe("servers that leave or fail", function () {
       const { stdout } = await clusterOs(["recover", `m${observer.number}`]);
       return stdout.includes("would be restored");
     });
-    const rejected = await clusterOs(["kubectl", "create", "configmap", "refused", "--request-timeout=5s"]);
+    const rejected = await clusterOs(["kubectl", "create", "configmap", "rejected", "--request-timeout=5s"]);
     expect(rejected.exitCode).to.not.equal(0);
     const started = performance.now();
     expect(await must(["recover", `m${observer.number}`, "--yes"])).to.include("etcd was restored");

@@ -16,7 +16,7 @@ async function stopMailServer(): Promise<void> {
   mailServer = undefined;
 }
 
-/** The mail server runs until the second part or the run ends. */
+/** The mail server runs until the second part, or until the end of the run. */
 async function setUpMail(lab: Lab, { test }: Mocha.Context): Promise<MailServer> {
   let root = test?.parent;
   while (root?.parent) root = root.parent;

@@ -18,8 +18,8 @@ export function addedDisk(lab: Lab): void {
     try {
       const device = await sh(`truncate --size 3G ${IMAGE}; ${ATTACH}`);
       await sh(`echo thesis | dd of=${device} conv=fsync`);
-      const refused = await machine.exec(["cluster-os", "storage", "add-disk", device]);
-      expect(refused.stderr).to.include("nothing was erased");
+      const rejected = await machine.exec(["cluster-os", "storage", "add-disk", device]);
+      expect(rejected.stderr).to.include("nothing was erased");
       expect(await sh(`cluster-os storage add-disk ${device} --yes`)).to.include("now uses");
       const checksum = await sh(`head -c 24M /dev/urandom >${FILE}; sync ${FILE}; sha256sum ${FILE}`);
 

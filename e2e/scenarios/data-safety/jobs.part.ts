@@ -30,7 +30,7 @@ function commandOf(user: string, script: string): readonly string[] {
 const numbersIn = (text: string, pattern = /^\d+$/gm): number[] =>
   [...(text.match(pattern) ?? [])].map(Number);
 
-/** A user's loop of submissions. It ends after 300 jobs at the latest. */
+/** A user's loop of submissions. It stops after 300 jobs at the latest. */
 async function startLoop(machine: Machine, user: string, options = "") {
   const name = uniqueName("loop");
   const output = `/var/tmp/${name}`;

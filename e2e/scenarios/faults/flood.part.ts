@@ -40,15 +40,15 @@ export function describeFlood(byRole: () => MachinesByRole): void {
     const after = await countsOf(target);
     const of = (name: keyof Counts): number => after[name] - before[name];
     console.log(
-      `        (${sent} datagrams from ${beacons} beacons and noise: ${of("refused")} rejected, ${of("dropped")} dropped ` +
+      `        (${sent} datagrams from ${beacons} beacons and noise: ${of("rejected")} rejected, ${of("dropped")} dropped ` +
         `by the kernel, ${of("refutations")} refuted suspicions)`,
     );
     expect(beacons, "captured beacons").to.be.greaterThan(0);
     // A busy host sends fewer than requested, but a fifth is still a flood.
     expect(sent, "datagrams").to.be.greaterThan((PER_SECOND * SECONDS) / 5);
-    expect(of("refused"), "rejected by bootstrap").to.be.greaterThan(0);
+    expect(of("rejected"), "rejected by bootstrap").to.be.greaterThan(0);
     // A quarter is uncounted noise, and packets that the network drops are not counted either.
-    expect(of("refused") + of("dropped"), "datagrams that arrived").to.be.greaterThan(0.5 * sent);
+    expect(of("rejected") + of("dropped"), "datagrams that arrived").to.be.greaterThan(0.5 * sent);
     // A node whose acks were dropped may still be suspected briefly, but must recover.
     const areAlive = async (): Promise<boolean> => {
       const found = await Promise.all(machines.map(statusOf));
@@ -60,7 +60,7 @@ export function describeFlood(byRole: () => MachinesByRole): void {
 }
 
 interface Counts {
-  readonly refused: number;
+  readonly rejected: number;
   /** Dropped by the kernel, because the process did not read them in time. */
   readonly dropped: number;
   readonly refutations: number;
@@ -74,7 +74,7 @@ async function countsOf(machine: Machine): Promise<Counts> {
     Number(count),
   );
   return {
-    refused: REJECTION_COUNTERS.reduce((sum, name) => sum + (counters[name] ?? 0), 0),
+    rejected: REJECTION_COUNTERS.reduce((sum, name) => sum + (counters[name] ?? 0), 0),
     dropped: drops.reduce((sum, count) => sum + count, 0),
     refutations: counters["membership.refutations"] ?? 0,
   };

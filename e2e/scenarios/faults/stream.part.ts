@@ -26,10 +26,10 @@ export function describeStream(lab: Lab): void {
       await killAndRecover(other, "kube-apiserver");
       await powerCycle((await etcdLeader(lab)).number === other.number ? other : leader, last);
       const written = await stream.stop();
-      const { acknowledged, refused, seconds, longestGapMs } = written;
+      const { acknowledged, failed, seconds, longestGapMs } = written;
       console.log(
         `        (${acknowledged.length} acknowledged in ${seconds.toFixed(0)} s, longest gap ` +
-          `${(longestGapMs / 1000).toFixed(1)} s; failed: ${JSON.stringify(refused)})`,
+          `${(longestGapMs / 1000).toFixed(1)} s; failed: ${JSON.stringify(failed)})`,
       );
       // A busy host writes fewer than requested, but a fifth is still enough.
       expect(acknowledged.length, "acknowledged").to.be.greaterThan((PER_SECOND * seconds) / 5);

@@ -41,7 +41,7 @@ export function administrator(lab: Lab): void {
       });
       page = await chromium.newPage({ viewport: { width: 1200, height: 1000 } });
       page.setDefaultTimeout(3 * MINUTE_MS);
-      // JupyterLab asks before a page with an unsaved notebook is left.
+      // JupyterLab prompts before a page with an unsaved notebook is left.
       page.on("dialog", (dialog) => void dialog.accept());
     });
 

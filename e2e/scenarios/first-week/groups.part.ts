@@ -61,8 +61,8 @@ export function groups(lab: Lab): void {
         expect(await asGrace(`cd ${path} && touch new && echo two >>notes && cat notes`)).to.equal(
           "one\ntwo\n",
         );
-        const refused = await run(outsider, `exec 2>&1; cat ${path}/notes; touch ${folder}/new; id`);
-        expect(refused.match(/Permission denied/g) ?? [], refused).to.have.length(2);
+        const denied = await run(outsider, `exec 2>&1; cat ${path}/notes; touch ${folder}/new; id`);
+        expect(denied.match(/Permission denied/g) ?? [], denied).to.have.length(2);
       });
     }
 
@@ -85,7 +85,7 @@ export function groups(lab: Lab): void {
       );
     });
 
-    it("removing the group ends the access and keeps the files", async () => {
+    it("removing the group revokes the access and keeps the files", async () => {
       await must(["group", "remove", group]);
       await eventually(
         "no access",

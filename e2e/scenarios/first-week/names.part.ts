@@ -62,8 +62,8 @@ export function names(lab: Lab): void {
       await eventually("her pod is admitted", async () => {
         expect(await own.run([...pod, output])).to.equal(`user--ada-lovelace ${uid}`);
       });
-      const refused = await other.exec([...LIST_PODS, `--namespace=${userNamespace(NAME)}`]);
-      expect(refused.stderr).to.include("Forbidden");
+      const denied = await other.exec([...LIST_PODS, `--namespace=${userNamespace(NAME)}`]);
+      expect(denied.stderr).to.include("Forbidden");
     });
 
     it("runs sudo as an administrator", async () => {

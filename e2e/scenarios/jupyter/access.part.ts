@@ -9,9 +9,9 @@ export function access(cluster: JupyterCluster): void {
   it("one node responds for cluster-os.local by mDNS, and every node serves the page", async () => {
     const addresses = await Promise.all(cluster.nodes.map(({ machine }) => lanAddressOf(machine)));
     await eventually("a response", async () => {
-      const answers = await cluster.hub.client.call("askMdns", { name: FRONT_DOOR_HOST });
-      expect(answers).to.have.length(1);
-      expect(addresses).to.include.members([...answers]);
+      const announced = await cluster.hub.client.call("askMdns", { name: FRONT_DOOR_HOST });
+      expect(announced).to.have.length(1);
+      expect(addresses).to.include.members([...announced]);
     });
     for (const { machine } of cluster.nodes) await reachHub(cluster.lab, machine, MINUTE_MS);
   });

@@ -28,7 +28,7 @@ export function browser(cluster: JupyterCluster): void {
     });
   });
 
-  afterEach("Chromium ends", async function () {
+  afterEach("Chromium exits", async function () {
     if (this.currentTest?.isFailed()) await screenshot(page, "failure").catch(() => undefined);
     await chromium?.close();
   });
@@ -38,7 +38,7 @@ export function browser(cluster: JupyterCluster): void {
     const options = { viewport: { width: 1200, height: 720 }, ignoreHTTPSErrors: !trustsCa };
     page = (await chromium?.newPage(options)) ?? expect.fail("Chromium has not started");
     page.setDefaultTimeout(4 * MINUTE_MS);
-    // JupyterLab asks before a page with an unsaved notebook is left.
+    // JupyterLab prompts before a page with an unsaved notebook is left.
     page.on("dialog", (dialog) => void dialog.accept());
     await page.goto(FRONT_DOOR_URL);
   }

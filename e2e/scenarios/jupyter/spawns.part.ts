@@ -23,7 +23,7 @@ export function spawns(cluster: JupyterCluster): void {
   beforeEach("the hub has the profiles", () => cluster.useProfiles(PROFILES));
 
   async function expectRejection(profile: string, reason: RegExp): Promise<void> {
-    const user = await cluster.newUser("refused");
+    const user = await cluster.newUser("rejected");
     const { isReady, message } = await user.tryStart(profile);
     expect(isReady).to.equal(false);
     expect(message).to.match(reason);

@@ -99,19 +99,19 @@ function withKubeconfig(cluster: KubernetesCluster): void {
   });
 
   it("a user is limited to their namespace", async () => {
-    const refusal = async (...args: string[]) => (await ada.exec(args)).stderr;
+    const errorOf = async (...args: string[]) => (await ada.exec(args)).stderr;
     const dryRun = "--dry-run=server";
-    expect(await refusal("run", "p", `--image=${PROBE_IMAGE}`, "--privileged", dryRun)).to.contain(
+    expect(await errorOf("run", "p", `--image=${PROBE_IMAGE}`, "--privileged", dryRun)).to.contain(
       "violates PodSecurity",
     );
     const asRoot = `--overrides=${JSON.stringify({ spec: { securityContext: { runAsUser: 0 } } })}`;
-    expect(await refusal("run", "p", `--image=${PROBE_IMAGE}`, asRoot, dryRun)).to.contain(
+    expect(await errorOf("run", "p", `--image=${PROBE_IMAGE}`, asRoot, dryRun)).to.contain(
       "must run as that user",
     );
-    expect(await refusal("label", "namespace", userNamespace(ada.user), "a=b", dryRun)).to.contain(
+    expect(await errorOf("label", "namespace", userNamespace(ada.user), "a=b", dryRun)).to.contain(
       "Forbidden",
     );
-    expect(await refusal("get", "pods", "--namespace=kube-system")).to.contain("Forbidden");
+    expect(await errorOf("get", "pods", "--namespace=kube-system")).to.contain("Forbidden");
     for (const resource of ["slurmtokens", "persistentvolumes", "rolebindings"])
       expect((await ada.exec(["auth", "can-i", "create", resource])).stdout, resource).to.match(/^no/);
     const spec = { ports: [{ port: 80 }], externalIPs: ["192.0.2.1"] };
@@ -132,7 +132,7 @@ function withKubeconfig(cluster: KubernetesCluster): void {
     }
   });
 
-  it("disabling the user ends the access, and only a new kubeconfig restores it", async () => {
+  it("disabling the user revokes the access, and only a new kubeconfig restores it", async () => {
     const old = ada;
     await must(["user", "disable", old.user, "--no-wait"]);
     await old.waitUntilRejected();

@@ -52,7 +52,7 @@ export class KubernetesCluster extends StorageCluster {
       for (const node of this.nodes) {
         const url = `https://${await lanAddressOf(node)}:${API_LAN_PORT}/version`;
         const { exitCode } = await this.lab.laptop().exec(["curl", "-sk", "-m2", url]);
-        expect(exitCode, "curl's status for a refusal or a timeout").to.be.oneOf([7, 28]);
+        expect(exitCode, "curl's status for a refused connection or a timeout").to.be.oneOf([7, 28]);
       }
     });
   }

@@ -97,8 +97,8 @@ export class TestNamespace {
   }
 
   /** Waits until the Service has exactly these addresses, and each responds to the laptop. */
-  async answersOn(service: string, port: number, expected: readonly string[]): Promise<void> {
-    await eventually(`${service} answers on ${expected.join(", ")}`, async () => {
+  async respondsOn(service: string, port: number, expected: readonly string[]): Promise<void> {
+    await eventually(`${service} responds on ${expected.join(", ")}`, async () => {
       const addresses = await this.read(`service/${service}`, ".status.loadBalancer.ingress[*].ip");
       expect(addresses.split(" ")).to.have.members(expected);
       for (const address of expected) {
@@ -120,9 +120,9 @@ export class TestNamespace {
     return `${await this.read(`pod/${name}`, ".status.podIP")}:8080`;
   }
 
-  reaches(pod: string, target: string, answer = "answers"): Promise<void> {
+  reaches(pod: string, target: string, response = "answers"): Promise<void> {
     return eventually(`${pod} reaches ${target}`, async () =>
-      expect(await this.#request(pod, target)).to.contain(answer),
+      expect(await this.#request(pod, target)).to.contain(response),
     );
   }
 

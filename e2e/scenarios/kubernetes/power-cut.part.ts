@@ -33,7 +33,7 @@ export function powerCut(cluster: KubernetesCluster): void {
     await ns.client.apply(workload("DaemonSet", "web"));
     await ns.rollout("daemonset/web");
     await ns.expose("web", PORT);
-    await ns.answersOn("web", PORT, await Promise.all(cluster.nodes.map(lanAddressOf)));
+    await ns.respondsOn("web", PORT, await Promise.all(cluster.nodes.map(lanAddressOf)));
     address = await apiAddressOf(ns.client);
     [failed, ...survivors] = cluster.three(await cluster.soleHolderOf(address));
     isOff = true;
@@ -47,7 +47,7 @@ export function powerCut(cluster: KubernetesCluster): void {
   });
 
   it("a LoadBalancer Service keeps the addresses of the other nodes", async () => {
-    await ns.answersOn("web", PORT, await Promise.all(survivors.map(lanAddressOf)));
+    await ns.respondsOn("web", PORT, await Promise.all(survivors.map(lanAddressOf)));
   });
 
   it("the node returns, and copies the image that was imported meanwhile", async () => {
@@ -68,6 +68,6 @@ export function powerCut(cluster: KubernetesCluster): void {
     await powerOn();
     await cluster.soleHolderOf(address);
     await ns.run("wait", `node/${failed.name}`, "--for=condition=Ready", WAIT);
-    await ns.answersOn("web", PORT, await Promise.all(cluster.nodes.map(lanAddressOf)));
+    await ns.respondsOn("web", PORT, await Promise.all(cluster.nodes.map(lanAddressOf)));
   });
 }

@@ -41,13 +41,13 @@ export function tutorials(cluster: KubernetesCluster): void {
     const rule = new RegExp(`${PORT}.*a LoadBalancer Service`);
     const firewalls = () => cluster.onAll("nft", "list", "table", "inet", "cluster_os");
     await ns.expose("web", PORT);
-    await ns.answersOn("web", PORT, await Promise.all(cluster.nodes.map(lanAddressOf)));
+    await ns.respondsOn("web", PORT, await Promise.all(cluster.nodes.map(lanAddressOf)));
     for (const rules of await firewalls()) expect(rules).to.match(rule);
 
     await ns.patch("service/web", { externalTrafficPolicy: "Local" });
     const hosts = (await ns.read("pods", ".items[*].spec.nodeName", "--selector=app=web")).split(" ");
     const withPod = cluster.nodes.filter(({ name }) => hosts.includes(name));
-    await ns.answersOn("web", PORT, await Promise.all(withPod.map(lanAddressOf)));
+    await ns.respondsOn("web", PORT, await Promise.all(withPod.map(lanAddressOf)));
 
     await ns.run("delete", "service/web");
     await eventually("the port is closed", async () => {

@@ -104,7 +104,7 @@ describe("monitoring (disruptive)", function () {
       } finally {
         await must(["start", String(victim.machine.number)]);
       }
-      await eventually("the alert ends", async () => expect(await firing()).to.be.empty);
+      await eventually("the alert resolves", async () => expect(await firing()).to.be.empty);
       await eventually("status", async () =>
         expect(await status())
           .to.include("Alerts:")

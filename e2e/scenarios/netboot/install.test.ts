@@ -160,7 +160,7 @@ describe("PCs that install from a node over the network", function () {
     try {
       await untilInstaller(withData);
       await withData.untilSerial("Type ERASE", 10);
-      await withData.screenshot("asks");
+      await withData.screenshot("prompt");
       const { pcs } = await netboot("status");
       expect(pcs.map(({ address }) => address)).to.include(await withData.address());
     } finally {
@@ -171,16 +171,16 @@ describe("PCs that install from a node over the network", function () {
     expect(await site.tool(compare)).to.include("identical");
   });
 
-  it("ends with netboot stop, and closes its ports", async () => {
+  it("stops with netboot stop, and closes its ports", async () => {
     await offer(site);
     expect((await netboot("stop")).state).to.equal("off");
     await eventually("the ports are closed", expectOff, 3 * MINUTE_MS);
     expect((await request("http", "/live/boot.ipxe")).exitCode).not.to.equal(0);
   });
 
-  it("ends by itself, and closes its ports", async () => {
+  it("expires automatically, and closes its ports", async () => {
     expect((await offer(site, "45s")).state).to.equal("on");
-    await eventually("the offer has ended", expectOff, 4 * MINUTE_MS);
+    await eventually("the offer has expired", expectOff, 4 * MINUTE_MS);
   });
 
   it("has the approved PC as a Ready node, with the cluster's SSH key and settings", async () => {
@@ -225,7 +225,7 @@ async function untilInstaller(pc: Pc): Promise<void> {
   await pc.untilSerial("Downloading the system image: 100%", 15);
 }
 
-/** Waits until an installed PC asks for approval, and returns the name that it shows. A kept PC that is off is switched on. */
+/** Waits until an installed PC requests approval, and returns the name that it shows. A kept PC that is off is switched on. */
 async function untilPending(pc: Pc): Promise<string> {
   expect((await pc.serial()).includes(COMPLETE), `${pc.name} is installed`).to.equal(true);
   if (!(await pc.isOn())) {

@@ -5,7 +5,7 @@ const CLI = join(import.meta.dirname, "../../../apps/cli");
 
 // It needs no lab, but is too slow for a unit test.
 describe("the server of network boot", () => {
-  it("responds to PXE clients through the firewall, and ends by itself", async function () {
+  it("responds to PXE clients through the firewall, and expires automatically", async function () {
     this.timeout(900_000);
     await execa(process.execPath, ["../../tools/test/mocha.ts", "test/netboot/real.suite.ts"], { cwd: CLI });
   });

@@ -7,7 +7,7 @@ import type { LanCluster } from "./lan-cluster.ts";
 const VARIABLES = ["UCX_NET_DEVICES", "GLOO_SOCKET_IFNAME", "NCCL_SOCKET_IFNAME"];
 const USER_CHOICE = [...VARIABLES, "OMPI_MCA_btl_tcp_if_include"].map((name) => `${name}=eth0`);
 
-/** The time limit ends a job that hangs. */
+/** The time limit stops a job that hangs. */
 const JOB = ["--chdir=/tmp", "--time=1"];
 const ON_ALL_NODES = [...JOB, "--nodes=3", "--ntasks=3"];
 

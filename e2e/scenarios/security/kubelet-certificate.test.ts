@@ -57,7 +57,7 @@ async function expireCertificate(machine: Machine, name: string): Promise<void> 
   // A running bootstrap would start the kubelet again.
   await machine.run(["systemctl", "stop", "cluster-os-bootstrap", "kubelet"]);
   const file = (await machine.run(["readlink", "-f", CERTIFICATE])).trim();
-  const files = [`${DIRECTORY}/ended.key`, `${DIRECTORY}/ended.crt`] as const;
+  const files = [`${DIRECTORY}/expired.key`, `${DIRECTORY}/expired.crt`] as const;
   await machine.run([
     ...["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"],
     ...["-keyout", files[0], "-out", files[1], "-subj", `/O=system:nodes/CN=system:node:${name}`],

@@ -14,7 +14,7 @@ const NODE = "/usr/lib/cluster-os/bin/node";
 const CLIENT = `
   const { url, headers, method, body } = JSON.parse(require("node:fs").readFileSync(0, "utf8"));
   fetch(url, { method, headers: { "content-type": "application/json", ...headers }, body, signal: AbortSignal.timeout(10_000) })
-    .then(async (answer) => console.log(JSON.stringify({ status: answer.status, text: await answer.text() })))
+    .then(async (response) => console.log(JSON.stringify({ status: response.status, text: await response.text() })))
     .catch((error) => console.log(JSON.stringify({ status: 0, text: String(error.cause ?? error) })));
 `;
 

@@ -16,7 +16,7 @@ export class SmokeCluster {
   /** The output of a job in the shared /home, and its content. */
   jobOutput: { readonly path: string; readonly text: string } | undefined;
   #hostBefore: HostState | undefined;
-  #lost: LabNode | undefined;
+  #failed: LabNode | undefined;
 
   async boot(): Promise<void> {
     await must(["down"]);
@@ -36,17 +36,17 @@ export class SmokeCluster {
   }
 
   /** The server that loses power, returns as a worker and is revoked. */
-  get lost(): LabNode {
-    return this.#lost ?? expect.fail("this step needs the power cut before it");
+  get failed(): LabNode {
+    return this.#failed ?? expect.fail("this step needs the power cut before it");
   }
 
-  set lost(node: LabNode) {
-    this.#lost = node;
+  set failed(node: LabNode) {
+    this.#failed = node;
   }
 
   /** All machines except the failed server. */
   get survivors(): readonly Machine[] {
-    return this.nodes.filter((node) => node !== this.#lost).map(({ machine }) => machine);
+    return this.nodes.filter((node) => node !== this.#failed).map(({ machine }) => machine);
   }
 
   /** A machine to run commands on. */

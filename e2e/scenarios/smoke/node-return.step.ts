@@ -7,7 +7,7 @@ import { NODES, type SmokeCluster } from "./cluster.ts";
 
 export function nodeReturn(cluster: SmokeCluster): void {
   it("the failed server returns to the same cluster as a worker", async () => {
-    const { machine, name } = cluster.lost;
+    const { machine, name } = cluster.failed;
     await timed("its old Node is gone", async () => !(await namesOf("nodes")).includes(name));
     await machine.start();
     await timed("a worker", async () => {

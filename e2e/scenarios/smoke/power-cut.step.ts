@@ -26,23 +26,23 @@ export function powerCut(cluster: SmokeCluster): void {
 
   before("the server with SLURM's controller loses power", async () => {
     worker = cluster.node(await nodeNameOf((await machinesByRole(cluster.lab)).worker.number));
-    cluster.lost = await controllerOnServer(cluster, worker);
+    cluster.failed = await controllerOnServer(cluster, worker);
     held = await submitOnce(worker.machine, "--hold", `--nodelist=${worker.name}`, "--wrap=true");
     running = await submitOnce(worker.machine, `--nodelist=${worker.name}`, "--wrap=sleep 900");
     await timed("a job runs", async () => (await jobState(worker.machine, running)) === "RUNNING");
     await timed("the shared files have all their replicas", isRedundant);
     await timed("the job's start is saved, and both replicas have that", async () => {
       // An outage of the API may have moved the controller in the meantime.
-      if ((await activeController()) !== cluster.lost.name)
-        cluster.lost = await controllerOnServer(cluster, worker);
-      const controller = cluster.lost.machine;
+      if ((await activeController()) !== cluster.failed.name)
+        cluster.failed = await controllerOnServer(cluster, worker);
+      const controller = cluster.failed.machine;
       if (!(await isStartSaved(controller, running))) return false;
       const replicated = await Promise.all(
         cluster.survivors.map((machine) => isReplicated(controller, machine)),
       );
       return replicated.filter(Boolean).length >= 2 && (await isRedundant());
     });
-    await cluster.lost.machine.kill();
+    await cluster.failed.machine.kill();
   });
 
   const server = () =>
@@ -60,14 +60,14 @@ export function powerCut(cluster: SmokeCluster): void {
     expect(await waitForValue("the held job", () => jobState(server(), held))).to.equal("PENDING");
     await timed("another controller", async () => {
       const node = await activeController();
-      return node !== undefined && node !== cluster.lost.name;
+      return node !== undefined && node !== cluster.failed.name;
     });
   });
 
   it("the worker replaces the failed voter", async () => {
     await timed("three voters again", async () => {
       const voters = await etcdVoters(server().number);
-      return voters.length === 3 && voters.includes(worker.name) && !voters.includes(cluster.lost.name);
+      return voters.length === 3 && voters.includes(worker.name) && !voters.includes(cluster.failed.name);
     });
     await timed("a write on the new server", () => acceptsWrite(worker.machine));
   });

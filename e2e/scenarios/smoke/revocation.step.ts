@@ -7,21 +7,21 @@ import { NODES, type SmokeCluster } from "./cluster.ts";
 
 export function revocation(cluster: SmokeCluster): void {
   it("a revoked node leaves gossip, the mesh and Kubernetes", async () => {
-    const { lost, survivors } = cluster;
-    const key = (await lost.machine.run(["wg", "show", "cos0", "public-key"])).trim();
-    expect(await isMember(survivors, lost.name), "a member before").to.equal(true);
+    const { failed, survivors } = cluster;
+    const key = (await failed.machine.run(["wg", "show", "cos0", "public-key"])).trim();
+    expect(await isMember(survivors, failed.name), "a member before").to.equal(true);
     expect(await isPeer(survivors, key), "a peer before").to.equal(true);
-    await eventually("a server accepts the revocation", () => must(["revoke", lost.name]));
+    await eventually("a server accepts the revocation", () => must(["revoke", failed.name]));
     await timed(
       "out of gossip and the mesh",
-      async () => !(await isMember(survivors, lost.name)) && !(await isPeer(survivors, key)),
+      async () => !(await isMember(survivors, failed.name)) && !(await isPeer(survivors, key)),
     );
-    await timed("no Node", async () => !(await namesOf("nodes")).includes(lost.name));
+    await timed("no Node", async () => !(await namesOf("nodes")).includes(failed.name));
     await timed("only the others are left, all Ready", () => allReady(NODES - 1));
   });
 
   it("the keys that it knew are replaced", async () => {
-    await expectNewGossipKey(cluster.lost.name);
-    await expectNewMungeKey(cluster.survivors, cluster.lost.machine);
+    await expectNewGossipKey(cluster.failed.name);
+    await expectNewMungeKey(cluster.survivors, cluster.failed.machine);
   });
 }

@@ -33,7 +33,7 @@ export function homes(cluster: StorageCluster): void {
     });
   });
 
-  it("removing a user ends logins, keeps the files and does not free the UID", async () => {
+  it("removing a user denies logins, keeps the files and does not free the UID", async () => {
     const [{ machine }, other] = cluster.three();
     const [leaver, newcomer] = [uniqueName("leaver"), uniqueName("newcomer")];
     await addUser(lab, leaver, [machine]);

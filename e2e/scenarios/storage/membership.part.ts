@@ -28,12 +28,12 @@ export function membership(cluster: StorageCluster): void {
         const { nodes = [] } = await storageStatus();
         return nodes.some(({ name, okToStop }) => name === drained.name && !okToStop);
       });
-      let hasEnded = false;
-      const drain = clusterOs(["drain", drained.name]).finally(() => (hasEnded = true));
-      await waitFor(() => Promise.resolve(hasEnded), { what: "drain", timeoutMs: BLOCKED_MS }).catch(
+      let hasExited = false;
+      const drain = clusterOs(["drain", drained.name]).finally(() => (hasExited = true));
+      await waitFor(() => Promise.resolve(hasExited), { what: "drain", timeoutMs: BLOCKED_MS }).catch(
         () => undefined,
       );
-      if (hasEnded) expect.fail(`drain ended while an OSD was down: ${JSON.stringify(await drain)}`);
+      if (hasExited) expect.fail(`drain exited while an OSD was down: ${JSON.stringify(await drain)}`);
       await thaw(other.machine, frozen);
       const { exitCode, stdout, stderr } = await drain;
       expect(exitCode, stderr).to.equal(0);

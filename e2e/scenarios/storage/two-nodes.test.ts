@@ -16,10 +16,10 @@ describe("shared storage on two nodes", function () {
     await expectStatus(REDUNDANT, 6 * MINUTE_MS);
     const machines = await new Lab({ name: LAB }).machines();
     const reports = await Promise.all(machines.map(storageReport));
-    const lost = machines.find((_, index) => reports[index]?.monitor) ?? expect.fail("no monitor");
-    const survivor = machines.find((machine) => machine !== lost) ?? expect.fail("no second node");
-    const before = await writeRandomFiles(lost, "/shared/before");
-    await lost.kill();
+    const failed = machines.find((_, index) => reports[index]?.monitor) ?? expect.fail("no monitor");
+    const survivor = machines.find((machine) => machine !== failed) ?? expect.fail("no second node");
+    const before = await writeRandomFiles(failed, "/shared/before");
+    await failed.kill();
 
     const output = await recoverStorage(survivor);
     await eventually("the files", async () =>
@@ -27,13 +27,13 @@ describe("shared storage on two nodes", function () {
     );
     const after = await writeRandomFiles(survivor, "/shared/after");
 
-    await lost.start();
+    await failed.start();
     const accept = /kubectl annotate .*\d/.exec(output)?.[0] ?? expect.fail(output);
     await eventually("the recovery is accepted", () => must(accept.split(" ")), 5 * MINUTE_MS);
     await expectStatus(/keeps its copy from before the recovery/, 5 * MINUTE_MS);
-    const hasNewFiles = async () => expect(await readChecksums(lost, "/shared/after")).to.equal(after);
+    const hasNewFiles = async () => expect(await readChecksums(failed, "/shared/after")).to.equal(after);
     await eventually("the returned node has the new files", hasNewFiles, 3 * MINUTE_MS);
-    expect(await must(["recover", lost.name, "--storage", "--yes"])).to.include("being erased");
+    expect(await must(["recover", failed.name, "--storage", "--yes"])).to.include("being erased");
     await expectStatus(REDUNDANT, 6 * MINUTE_MS);
   });
 });

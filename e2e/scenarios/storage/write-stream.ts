@@ -4,7 +4,7 @@ import { FLUSHED_WRITE } from "../../support/flushed-write.ts";
 import { MINUTE_MS, timed } from "../../support/scenario.ts";
 import { uniqueName } from "../../support/users.ts";
 
-/** Writes numbered files, and records each number on the local disk once the file is flushed. Any error ends it. */
+/** Writes numbered files, and records each number on the local disk once the file is flushed. It exits at any error. */
 const WRITER = `${FLUSHED_WRITE}
 n=0
 while :; do

@@ -47,7 +47,7 @@ export class DebianCluster extends StorageCluster {
     return this.three()[0].machine;
   }
 
-  /** Ends the jobs, writers, holds and rollouts of an earlier test or run, and waits until the cluster is healthy. */
+  /** Stops the jobs, writers, holds and rollouts of an earlier test or run, and waits until the cluster is healthy. */
   async reset(): Promise<void> {
     await patch("clusterconfiguration", "cluster", { spec: { debianUpdates: null } });
     const first = await this.lab.machine(1);

@@ -187,14 +187,14 @@ describe("cluster-os upgrade --debian", function () {
     const job = await cluster.startJob([node]);
     const writer = await cluster.startWriter(other.machine);
 
-    let hasEnded = false;
-    const upgrade = cluster.startUpgrade().finally(() => (hasEnded = true));
+    let hasExited = false;
+    const upgrade = cluster.startUpgrade().finally(() => (hasExited = true));
     const sinfo = ["sinfo", "--noheader", `--nodes=${node.name}`, "--format=%T"];
     const waitsForJob = async (): Promise<boolean> =>
       (await cluster.server.run(sinfo)).includes("draining") &&
       /waiting.*job/.test(await cluster.show("upgrade", "status"));
-    await timed("the rollout waits for the job", async () => hasEnded || waitsForJob(), 6 * MINUTE_MS);
-    expect(hasEnded, "the command has ended before the job").to.equal(false);
+    await timed("the rollout waits for the job", async () => hasExited || waitsForJob(), 6 * MINUTE_MS);
+    expect(hasExited, "the command has exited before the job").to.equal(false);
     expect(await cluster.versions(REBOOT_PACKAGE)).to.deep.equal(before);
     await job.finish();
 

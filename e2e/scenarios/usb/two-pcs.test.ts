@@ -5,7 +5,7 @@ import { expectInstalledSystem, install } from "../../support/pc/install.ts";
 import { usePcs } from "../../support/pc/suite.ts";
 
 const site = new Site("pcs");
-// With `expect`, B stays idle until A is on, and both are founders. A later node would need Kubernetes for its admission.
+// With `expect`, B stays idle until A is on, and both are initial members. A later node would need Kubernetes for its admission.
 const stick = new Stick(site, { timeoutScale: TIMEOUT_SCALE, expect: 2 });
 const a = new Pc(site, "a", 1, "bios");
 const b = new Pc(site, "b", 2, "secure-boot");

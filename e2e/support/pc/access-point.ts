@@ -20,25 +20,25 @@ printf '[Security]\\nPassphrase=%s\\n[IPv4]\\nAddress=${ACCESS_POINT}\\nNetmask=
   dbus-daemon --session --address="$DBUS_SYSTEM_BUS_ADDRESS" --fork
   setsid -f ip netns exec ap /usr/libexec/iwd </dev/null >/run/ap/log 2>&1
   retry() { for _ in $(seq 30); do if "$@"; then return; fi; sleep 2; done; return 1; }
-  set_mode() { card=$(ip netns exec ap iw dev | sed -n 's/^\\tInterface //p') && iwctl device "$card" set-property Mode ap; }
+  set_mode() { device=$(ip netns exec ap iw dev | sed -n 's/^\\tInterface //p') && iwctl device "$device" set-property Mode ap; }
   retry set_mode
-  retry iwctl ap "$card" start-profile "$1"
+  retry iwctl ap "$device" start-profile "$1"
 )
 systemctl start iwd
 `;
 
-/** Gives an emulated PC a WiFi card, and an access point in its range. Both last until the PC restarts. */
+/** Gives an emulated PC a WiFi interface, and an access point in its range. Both last until the PC restarts. */
 export async function addWifi(pc: Pc, ssid: string, passphrase: string): Promise<void> {
   await pc.run("sh", "-c", SCRIPT, "access-point", ssid, passphrase);
 }
 
-/** Removes the WiFi card and the access point's radio. */
+/** Removes the WiFi interface and the access point's radio. */
 export async function removeWifi(pc: Pc): Promise<void> {
   await pc.run("rmmod", "mac80211_hwsim");
 }
 
 /**
- * Waits for a DHCP lease on the WiFi card. On a busy emulator, the access point can give up the key handshake without notifying
+ * Waits for a DHCP lease on the WiFi interface. On a busy emulator, the access point can give up the key handshake without notifying
  * the station, which then still reports a connection. Restarting the station's iwd repeats the handshake.
  */
 export async function untilWifiLease(pc: Pc): Promise<void> {
