@@ -63,7 +63,7 @@ describe("genesis", () => {
       const bytes = signBeacon({ ...beacon, ...(zone !== undefined && { zone }) }, identity, joinKey);
       return openBeacon(bytes, new JoinKeys(joinKey));
     };
-    expect(receivedBeacon("a")).to.include({ zone: "a", standing: "same-key" });
+    expect(receivedBeacon("a")).to.include({ zone: "a", keyRelation: "same-key" });
     expect(receivedBeacon("a").mac).to.deep.equal(receivedBeacon().mac);
   });
 
