@@ -5,7 +5,7 @@ import { expect } from "chai";
 import { create, kubectl, kubectlJson, LAB } from "../../support/cluster-os.ts";
 import { mustProbe, PROBE_IMAGE } from "../../support/network/probe.ts";
 import { limitToJobs, onServer, POLL_MS, TAINT, untilJoined, useLabWithPcs } from "../../support/pc/lab.ts";
-import { makeSeed } from "../../support/pc/seed.ts";
+import { createSeed } from "../../support/pc/seed.ts";
 
 const site = new Site("arm64", { lab: LAB });
 const pc = new Pc(site, "arm", 1, "arm64");
@@ -32,7 +32,7 @@ describe("an ARM64 worker in an x86 cluster", function () {
     // With `expect`, it does not create a cluster of its own if it is slow to find the server.
     const config = { joinKey, expect: 2, timeoutScale: TIMEOUT_SCALE, controlPlane: "never" } as const;
     await pc.reset({ file: image(), format: "qcow2" });
-    await pc.powerOn({ seed: await makeSeed(site, config) });
+    await pc.powerOn({ seed: await createSeed(site, config) });
     await pc.untilSerial("BdsDxe: starting", 5);
     await pc.until("a DHCP lease", async () => (await pc.address()) !== "", 10);
     await pc.untilSsh();

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { JUPYTERHUB_NAME } from "@cluster-os/api";
 import { built, kubectl, Pc, runJob, Site, statusOf, untilReady } from "@cluster-os/lab-pc";
 import { expect } from "chai";
-import { makeSeed } from "../../support/pc/seed.ts";
+import { createSeed } from "../../support/pc/seed.ts";
 import { usePcs } from "../../support/pc/suite.ts";
 
 const site = new Site("expired");
@@ -23,7 +23,7 @@ describe("a cluster that starts 13 months after it was switched off", function (
 
   it("first runs with today's date, and has certificates that expire within 13 months", async () => {
     await pc.reset({ file: built("cluster-os-node.qcow2", "image"), format: "qcow2" });
-    await pc.powerOn({ seed: await makeSeed(site) });
+    await pc.powerOn({ seed: await createSeed(site) });
     await pc.untilSsh();
     await untilReady(pc);
     await untilHubHasValidCertificate();

@@ -4,7 +4,7 @@ import { built, Pc, runJob, Site, untilReady } from "@cluster-os/lab-pc";
 import { expect } from "chai";
 import { buildRepository, serveRepository, useRepository } from "../../support/apt-mirror.ts";
 import { brokenKernel, cloudKernel, type OfferedKernel } from "../../support/pc/kernels.ts";
-import { makeSeed } from "../../support/pc/seed.ts";
+import { createSeed } from "../../support/pc/seed.ts";
 import { usePcs } from "../../support/pc/suite.ts";
 import { ATTEMPT } from "../compat/rollout.ts";
 
@@ -20,7 +20,7 @@ describe("cluster-os upgrade --debian with a new kernel and GRUB", function () {
 
   it("starts with a node that is Ready", async () => {
     await pc.reset({ file: built("cluster-os-node.qcow2", "image"), format: "qcow2" });
-    await pc.powerOn({ seed: await makeSeed(site) });
+    await pc.powerOn({ seed: await createSeed(site) });
     await pc.untilSsh();
     await untilReady(pc);
   });

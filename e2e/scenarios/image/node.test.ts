@@ -1,7 +1,7 @@
 import { LAN } from "@cluster-os/lab";
 import { built, kubectl, Pc, runJob, Site, statusOf, untilReady } from "@cluster-os/lab-pc";
 import { expect } from "chai";
-import { makeSeed } from "../../support/pc/seed.ts";
+import { createSeed } from "../../support/pc/seed.ts";
 import { usePcs } from "../../support/pc/suite.ts";
 
 const site = new Site("image");
@@ -22,7 +22,7 @@ describe("the disk image of a node", function () {
 
   it("boots by BIOS, and accepts the SSH key of a NoCloud seed", async () => {
     await pc.reset(image());
-    await pc.powerOn({ seed: await makeSeed(site) });
+    await pc.powerOn({ seed: await createSeed(site) });
     await pc.untilSsh();
   });
 

@@ -14,7 +14,7 @@ import {
   TAKE_SNAPSHOT,
   type TakenSnapshot,
 } from "../../support/file-snapshots.ts";
-import { makeSeed } from "../../support/pc/seed.ts";
+import { createSeed } from "../../support/pc/seed.ts";
 import { usePcs } from "../../support/pc/suite.ts";
 
 const site = new Site("storage");
@@ -66,7 +66,7 @@ describe("shared storage on the disk image", function () {
     // A filtered run reuses a kept PC.
     if (await pc.isOn()) return;
     await pc.reset({ file: built("cluster-os-node.qcow2", "image"), format: "qcow2" });
-    await pc.powerOn({ seed: await makeSeed(site) });
+    await pc.powerOn({ seed: await createSeed(site) });
     await pc.untilSsh();
     await untilReady(pc);
   });

@@ -5,7 +5,7 @@ import { built, Pc, Site, statusOf, TIMEOUT_SCALE } from "@cluster-os/lab-pc";
 import { expect } from "chai";
 import { LAB, labMachine, namesOf } from "../../support/cluster-os.ts";
 import * as health from "../../support/health.ts";
-import { makeDiskWithData } from "../../support/pc/disk-images.ts";
+import { createDiskWithData } from "../../support/pc/disk-images.ts";
 import { expectInstalledSystem } from "../../support/pc/install.ts";
 import { limitToJobs, onServer, POLL_MS, untilJoined, useLabWithPcs } from "../../support/pc/lab.ts";
 import { eventually, MINUTE_MS } from "../../support/scenario.ts";
@@ -154,7 +154,7 @@ describe("PCs that install from a node over the network", function () {
   // The approved PC joins meanwhile.
   it("leaves a PC with data on its disk unchanged", async () => {
     await offer(site);
-    const original = await makeDiskWithData(site);
+    const original = await createDiskWithData(site);
     await withData.reset({ file: original, format: "raw" });
     await withData.powerOn({ first: "network" });
     try {

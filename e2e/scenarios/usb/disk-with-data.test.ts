@@ -1,7 +1,7 @@
 import { Pc, Site, Stick } from "@cluster-os/lab-pc";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { makeDiskWithData } from "../../support/pc/disk-images.ts";
+import { createDiskWithData } from "../../support/pc/disk-images.ts";
 import { usePcs } from "../../support/pc/suite.ts";
 
 const site = new Site("data");
@@ -12,7 +12,7 @@ describe("a PC with data that boots from the stick", function () {
   usePcs(this, site, [pc]);
 
   it("leaves its disk unchanged", async () => {
-    const original = await makeDiskWithData(site);
+    const original = await createDiskWithData(site);
     await pc.reset({ file: original, format: "raw" });
     await stick.prepare();
     await pc.powerOn({ stick: stick.image, first: "stick" });

@@ -7,7 +7,7 @@ import { expect } from "chai";
 import {
   addWindowsLayout,
   bootFlagOf,
-  makeBlankDisk,
+  createBlankDisk,
   readGrubEnvironment,
   setOneTimeEntry,
 } from "../../support/pc/disk-images.ts";
@@ -214,6 +214,6 @@ async function expectToBoot(pc: Pc, media: Media): Promise<void> {
 
 async function blankDisk(kind: PcDisk["kind"], name: string, gib: number): Promise<PcDisk> {
   const file = join(images, `${name}.raw`);
-  await makeBlankDisk(file, gib);
+  await createBlankDisk(file, gib);
   return { kind, file };
 }

@@ -9,18 +9,18 @@ const MIB = 2 ** 20;
 const ROOT_OFFSET = 514 * MIB;
 const GRUB_ENVIRONMENT = "/boot/grub/grubenv";
 
-export async function makeBlankDisk(file: string, gib: number): Promise<void> {
+export async function createBlankDisk(file: string, gib: number): Promise<void> {
   await writeFile(file, "");
   await truncate(file, gib * 1024 * MIB);
 }
 
 /** A disk of another Linux system that was not shut down cleanly. Even a read-only mount would write to it. */
-export async function makeDiskWithData(site: Site): Promise<string> {
+export async function createDiskWithData(site: Site): Promise<string> {
   const disk = join(site.directory, "data.raw");
   const files = join(site.directory, "data");
   await mkdir(files, { recursive: true });
   await writeFile(join(files, "thesis.txt"), "The only copy.\n");
-  await makeBlankDisk(disk, 40);
+  await createBlankDisk(disk, 40);
   await site.tool(["sfdisk", "--no-reread", "--no-tell-kernel", disk], "label: gpt\nstart=1MiB, size=1GiB\n");
   await site.tool(["mkfs.ext4", "-F", "-L", "research", "-E", `offset=${2 ** 20}`, "-d", files, disk, "1G"]);
   await site.tool(["debugfs", "-w", "-R", "feature needs_recovery", `${disk}?offset=${2 ** 20}`]);

@@ -6,7 +6,7 @@ import { renderMetaData, renderUserData } from "@cluster-os/lab";
 import type { Site } from "@cluster-os/lab-pc";
 
 /** Creates a NoCloud seed with the site's SSH key and a config file, by default that of a new one-node cluster. */
-export async function makeSeed(
+export async function createSeed(
   site: Site,
   config: ClusterConfigFile = { joinKey: randomBytes(32).toString("base64"), expect: 1, patience: 10 },
 ): Promise<string> {
