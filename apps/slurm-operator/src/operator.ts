@@ -34,7 +34,8 @@ import { requiredVersionsOf } from "./plan/environments.ts";
 import { withRestForJupyter } from "./plan/rest.ts";
 import { PODS, trimPod } from "./pool/pods.ts";
 import { PoolReconciler } from "./pool/reconciler.ts";
-import { CONTROLLER_LEASE, SLURM_CLUSTER, SlurmReconciler } from "./reconciler.ts";
+import { CONTROLLER_LEASE, SLURM_CLUSTER } from "./context.ts";
+import { SlurmReconciler } from "./reconciler.ts";
 import { LeaseMonitor } from "./lease-monitor.ts";
 import { SLURM_TOKEN, TokenReconciler } from "./token-reconciler.ts";
 

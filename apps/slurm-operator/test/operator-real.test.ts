@@ -27,7 +27,7 @@ import { connectAs, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { createOperator } from "../src/operator.ts";
 import { PODS, type Pod } from "../src/pool/pods.ts";
-import { SLURM_CLUSTER } from "../src/reconciler.ts";
+import { SLURM_CLUSTER } from "../src/context.ts";
 
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
 const NODES = ["n-a", "n-b", "n-c"];

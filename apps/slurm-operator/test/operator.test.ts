@@ -29,7 +29,7 @@ import { seededRng, silentLogger } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { createOperator } from "../src/operator.ts";
-import { SLURM_CLUSTER } from "../src/reconciler.ts";
+import { SLURM_CLUSTER } from "../src/context.ts";
 import { SLURM_TOKEN } from "../src/token-reconciler.ts";
 
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);

@@ -28,7 +28,7 @@ const issued = planToken(REQUEST).status;
 
 describe("planToken", () => {
   it("issues a token with the requested lifetime to a declared user", () => {
-    const { claims, status, requeueAfterMs: lookAgainMs } = planToken(REQUEST);
+    const { claims, status, requeueAfterMs: requeueAfterMs } = planToken(REQUEST);
     expect(claims).to.deep.equal({ user: "ada", issuedAt: S, expiresAt: S + 3600 });
     expect(status).to.deep.include({
       user: "ada",
@@ -37,11 +37,11 @@ describe("planToken", () => {
       keyGeneration: 5,
       observedGeneration: 3,
     });
-    expect(readyOf({ claims, status, requeueAfterMs: lookAgainMs })).to.include({
+    expect(readyOf({ claims, status, requeueAfterMs: requeueAfterMs })).to.include({
       status: "True",
       reason: "Issued",
     });
-    expect(lookAgainMs).to.equal((HOUR_MS * 2) / 3);
+    expect(requeueAfterMs).to.equal((HOUR_MS * 2) / 3);
   });
 
   const renewals: readonly {
