@@ -9,7 +9,7 @@ import {
   DoctorReportEntry,
   MemberListEntry,
   NetbootStatus,
-  RingKeyReport,
+  GossipKeyReport,
 } from "@cluster-os/api";
 import {
   CONFIG_FILE_PATH,
@@ -136,6 +136,6 @@ export function commandLinePage(): string {
     "Network boot on this node. `start` and `stop` print the same.",
     fieldTable(fieldsOf(kubernetesSchema(NetbootStatus))),
     "## cluster-os key status",
-    fieldTable(fieldsOf(kubernetesSchema(RingKeyReport))),
+    fieldTable(fieldsOf(kubernetesSchema(GossipKeyReport))),
   );
 }

@@ -17,7 +17,7 @@ import type {
   ReleaseReport,
   ReleaseRequest,
   RevokeResponse,
-  RingKeyReport,
+  GossipKeyReport,
   SupportReportResponse,
   UpgradeReport,
   UpgradeRequest,
@@ -30,8 +30,8 @@ export interface LocalApi {
   cluster(signal?: AbortSignal): Promise<ClusterStatus>;
   members(signal?: AbortSignal): Promise<MemberList>;
   firewall(signal?: AbortSignal): Promise<FirewallReport>;
-  ringKeys(signal?: AbortSignal): Promise<RingKeyReport>;
-  rotateRingKey(signal?: AbortSignal): Promise<RingKeyReport>;
+  ringKeys(signal?: AbortSignal): Promise<GossipKeyReport>;
+  rotateRingKey(signal?: AbortSignal): Promise<GossipKeyReport>;
   leave(request?: LeaveRequest, signal?: AbortSignal): Promise<LeaveResponse>;
   recover(request: RecoverRequest, signal?: AbortSignal): Promise<RecoverResponse>;
   upgrade(signal?: AbortSignal): Promise<UpgradeReport>;
@@ -108,7 +108,7 @@ export interface LabMachine extends Host {
   kill(): Promise<void>;
   start(): Promise<void>;
   /** Its processes, files and access details on this host, as names and values. */
-  places(): Promise<readonly { readonly name: string; readonly value: string }[]>;
+  resources(): Promise<readonly { readonly name: string; readonly value: string }[]>;
   /** Writes its journal to standard output, and returns journalctl's exit code. */
   logs(choice: LogChoice): Promise<number>;
 }

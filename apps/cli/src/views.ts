@@ -86,8 +86,8 @@ export function renderAutopilot(autopilot: AutopilotStatus | undefined): string 
   if (autopilot === undefined) return "";
   const { epoch, action, reason, waitMs, wanted } = autopilot;
   const wait = waitMs === undefined ? "" : ` (${age(waitMs)} more)`;
-  const act = action === "nothing" ? "" : `${action}: `;
-  return `Autopilot (roles epoch ${epoch}, target of ${quantity(wanted, "voter")}): ${act}${reason}${wait}\n`;
+  const prefix = action === "nothing" ? "" : `${action}: `;
+  return `Autopilot (roles epoch ${epoch}, target of ${quantity(wanted, "voter")}): ${prefix}${reason}${wait}\n`;
 }
 
 /** Lists the hosts with their nodes, followed by the nodes that match no host. */

@@ -2,7 +2,7 @@ import type { HttpCall } from "@cluster-os/kube";
 import { expect } from "chai";
 import { FakeLab, FakeMachine, NAMES, nodeStatus, NOT_FOUND, rejection, type } from "./support.ts";
 
-const REFUSED = new Error("connection refused");
+const CONNECTION_REFUSED = new Error("connection refused");
 const CUT_OFF = new Error("socket hang up");
 const EXISTS = rejection(409, "AlreadyExists", 'clusterusers "ada" already exists');
 const NOTICE = "Waiting up to 90 s for the Kubernetes API ...\n";
@@ -24,7 +24,7 @@ describe("commands during an outage of the API", () => {
     it(`\`${line}\` waits, prints one notice, and outputs only its result`, async () => {
       const responses = [
         CUT_OFF,
-        REFUSED,
+        CONNECTION_REFUSED,
         rejection(429, "TooManyRequests"),
         rejection(503, "ServiceUnavailable"),
         rejection(500, "", "etcdserver: leader changed"),
@@ -38,7 +38,7 @@ describe("commands during an outage of the API", () => {
     });
 
   it("gives up after 90 s, with the last reason", async () => {
-    const { lab, machine } = labWith(() => REFUSED);
+    const { lab, machine } = labWith(() => CONNECTION_REFUSED);
     const { exitCode, stdout, stderr } = await type("user add ada", { lab, secondsPerClockRead: 30 });
     expect({ exitCode, stdout }).to.deep.equal({ exitCode: 1, stdout: "" });
     expect(stderr)
@@ -61,7 +61,7 @@ describe("commands during an outage of the API", () => {
 
   for (const line of ["status", "doctor", "kubectl get nodes"])
     it(`\`${line}\` does not wait`, async () => {
-      const { lab, machine } = labWith(() => REFUSED);
+      const { lab, machine } = labWith(() => CONNECTION_REFUSED);
       machine.response = nodeStatus(1, STARTING);
       expect((await type(line, { lab })).stderr).not.to.include(NOTICE);
     });
@@ -119,7 +119,7 @@ describe("commands during an outage of the API", () => {
   });
 
   for (const [cause, probe, exitCode] of [
-    ["an outage", REFUSED, 0],
+    ["an outage", CONNECTION_REFUSED, 0],
     ["another error", OBJECT, 1],
   ] as const)
     it(`\`drain\` exits with ${exitCode} after ${cause} during the eviction`, async () => {

@@ -144,7 +144,7 @@ describe("the CLI's Kubernetes client, on a real API server", function () {
         expect(created.data?.["text"] === data.text).to.equal(true);
       });
 
-      it("uses a host name, and a certificate in a file of the machine, as the kubelet's kubeconfig does", async () => {
+      it("uses a host name, and a certificate in a file of the node, as the kubelet's kubeconfig does", async () => {
         const newKey = [
           "-newkey",
           "ec",

@@ -653,9 +653,9 @@ describe("doctor reads", () => {
 });
 
 describe("doctor finds", () => {
-  for (const { name, facts: given, expected } of CASES) {
+  for (const { name, facts: input, expected } of CASES) {
     it(name, () => {
-      const found = diagnose(given);
+      const found = diagnose(input);
       expect(found.map(({ kind, severity }) => `${kind} ${severity}`)).to.deep.equal(
         expected.map((line) => line.split(":")[0]),
       );

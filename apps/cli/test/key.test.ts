@@ -1,8 +1,8 @@
-import type { RingKeyReport } from "@cluster-os/api";
+import type { GossipKeyReport } from "@cluster-os/api";
 import { expect } from "chai";
 import { FakeLab, FakeMachine, NAMES, nodeStatus, revoked, type } from "./support.ts";
 
-function report(stage: RingKeyReport["stage"], held: readonly number[]): RingKeyReport {
+function report(stage: GossipKeyReport["stage"], held: readonly number[]): GossipKeyReport {
   const members = held.map((number, at) => ({
     name: NAMES[at] ?? "",
     status: "healthy" as const,
@@ -12,7 +12,7 @@ function report(stage: RingKeyReport["stage"], held: readonly number[]): RingKey
   return { number: 2, stage, members };
 }
 
-function labOf(...reports: readonly RingKeyReport[]): FakeLab {
+function labOf(...reports: readonly GossipKeyReport[]): FakeLab {
   const worker = new FakeMachine(1, nodeStatus(1, { role: "worker" }));
   const server = new FakeMachine(2, nodeStatus(2, { role: "server" }));
   for (const machine of [worker, server]) machine.ringKeys = [...reports];

@@ -13,7 +13,7 @@ import type {
   NodeStatus,
   PendingNodeEntry,
   RevokeResponse,
-  RingKeyReport,
+  GossipKeyReport,
   ReleaseReport,
   ReleaseRequest,
   UpgradeReport,
@@ -53,8 +53,8 @@ export class FakeMachine implements LabMachine {
   response: NodeStatus | Error;
   cluster: ClusterStatus = { nodes: [], controlPlane: { voters: [], learners: [] } };
   firewall: FirewallReport = { mode: "on", isInPlace: false, rules: [], changes: [], sshPorts: [22] };
-  /** Its successive ring key reports. */
-  ringKeys: RingKeyReport[] = [];
+  /** Its successive gossip key reports. */
+  ringKeys: GossipKeyReport[] = [];
   polls = 0;
   /** The commands that ran here, each as one string. */
   readonly ran: string[] = [];
@@ -196,7 +196,7 @@ export class FakeMachine implements LabMachine {
   /** The kernel's last message, if it has halted. */
   kernelMessage: string | undefined;
   fault = (): Promise<string | undefined> => Promise.resolve(this.kernelMessage);
-  places = () => Promise.resolve([{ name: "console", value: `/lab/${this.name}/console.log` }]);
+  resources = () => Promise.resolve([{ name: "console", value: `/lab/${this.name}/console.log` }]);
   logs = (choice: LogChoice): Promise<number> =>
     Promise.resolve(void this.ran.push(JSON.stringify(choice))).then(() => 0);
 

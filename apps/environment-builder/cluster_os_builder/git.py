@@ -13,7 +13,7 @@ from .sources import Sources
 
 TIMEOUT_SECONDS = 3600
 # A server may send nothing while it packs a large repository.
-SILENCE_FACTOR = 4
+STALL_FACTOR = 4
 
 
 def check_out(url: str, ref: str, directory: Path, settings: Settings, sources: Sources) -> str:
@@ -67,7 +67,7 @@ def _environment(url: str, directory: Path, settings: Settings, sources: Sources
         "GIT_ALLOW_PROTOCOL": "http:https",
         "GIT_TERMINAL_PROMPT": "0",
         "GIT_HTTP_LOW_SPEED_LIMIT": "1",
-        "GIT_HTTP_LOW_SPEED_TIME": str(SILENCE_FACTOR * settings.timeout_seconds),
+        "GIT_HTTP_LOW_SPEED_TIME": str(STALL_FACTOR * settings.timeout_seconds),
         "GIT_CONFIG_COUNT": "1" if authorization else "0",
         "GIT_CONFIG_KEY_0": f"http.{url}.extraHeader",
         "GIT_CONFIG_VALUE_0": f"Authorization: {authorization}",
@@ -83,7 +83,7 @@ def _explain(url: str, ref: str, words: str, limit: int) -> BuildError:
         return BuildError(
             "Unsolvable",
             f"{url} or one of its submodules is not a public repository on an HTTP server. Correct the URL, "
-            f"or clone it yourself and name its folder instead.\n{words}",
+            f"or clone it yourself and name its directory instead.\n{words}",
         )
     return BuildError(
         "DownloadFailed",

@@ -105,8 +105,8 @@ class Sandbox:
                 )
                 return
             except subprocess.CalledProcessError as error:
-                ending = f"It exited with status {error.returncode}."
+                outcome = f"It exited with status {error.returncode}."
             except subprocess.TimeoutExpired:
-                ending = f"It was stopped after {TIMEOUT_MINUTES} minutes."
+                outcome = f"It was stopped after {TIMEOUT_MINUTES} minutes."
             log.seek(max(log.seek(0, os.SEEK_END) - OUTPUT_BYTES, 0))
-            raise BuildError(reason, f"{message}\n{log.read().decode(errors='replace')}{ending}")
+            raise BuildError(reason, f"{message}\n{log.read().decode(errors='replace')}{outcome}")

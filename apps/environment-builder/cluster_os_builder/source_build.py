@@ -97,7 +97,7 @@ class Project:
             raise BuildError(
                 "Unsolvable",
                 f"{self._url} has no pyproject.toml or setup.py. "
-                "If the package is in a folder, end the URL with #subdirectory=FOLDER.",
+                "If the package is in a subdirectory, end the URL with #subdirectory=PATH.",
             )
         try:
             fields = tomllib.loads(path.read_text()) if path else {}

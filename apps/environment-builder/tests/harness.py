@@ -25,9 +25,9 @@ class Handler(SimpleHTTPRequestHandler):
 
     def send_head(self) -> Any:
         self.server.requests.append(f"{self.command} {self.path}")
-        given = self.headers["Authorization" if self.path.startswith("/") else "Proxy-Authorization"]
+        credentials = self.headers["Authorization" if self.path.startswith("/") else "Proxy-Authorization"]
         self.path = urlsplit(self.path).path
-        if self.server.login and given != f"Basic {b64encode(self.server.login.encode()).decode()}":
+        if self.server.login and credentials != f"Basic {b64encode(self.server.login.encode()).decode()}":
             return self.send_error(401)
         if self.path in self.server.fail_once:
             self.server.fail_once.remove(self.path)

@@ -26,7 +26,7 @@ export function finding(type: string, status: Finding["status"], reason: string,
   return { type, status, reason, message };
 }
 
-export interface StatusPart {
+export interface StatusUpdate {
   /** Names the field manager. A write replaces all that this owner wrote before. */
   readonly owner: string;
   readonly fields?: Omit<JupyterHubStatus, "conditions">;
@@ -37,7 +37,7 @@ export interface StatusPart {
 export function writeStatus(
   { client, clock }: Pick<JupyterContext, "client" | "clock">,
   hub: JupyterHubObject,
-  { owner, fields, findings }: StatusPart,
+  { owner, fields, findings }: StatusUpdate,
   signal: AbortSignal,
 ): Promise<JupyterHubObject> {
   const nowIso = new Date(clock.wallTime()).toISOString().replace(/\.\d+Z$/, "Z");

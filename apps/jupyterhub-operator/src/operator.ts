@@ -53,7 +53,7 @@ export async function createOperator(options: OperatorContext, more: OperatorOpt
   return context.manager.addCleanup(() => accounts.close());
 }
 
-/** The shared parts without any controller. */
+/** Creates the shared context, without any controller. */
 export function createContext(options: OperatorContext): JupyterContext {
   const context = createControllerContext({ ...options, name: JUPYTERHUB_OPERATOR_NAME, graceMs: GRACE_MS });
   const { watch } = context;

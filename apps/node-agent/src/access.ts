@@ -50,7 +50,7 @@ export class Access implements Disposable {
   }
 
   /** Gets a certificate if there is none or its renewal is due. Returns the milliseconds until the next renewal. */
-  async round(signal: AbortSignal): Promise<number> {
+  async reconcile(signal: AbortSignal): Promise<number> {
     const { clock } = this.#options;
     if (!this.#kube || clock.now() >= this.#renewAt) {
       const previous = this.#kube;

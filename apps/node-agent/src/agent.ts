@@ -115,19 +115,19 @@ export async function runAgent(options: AgentOptions, signal: AbortSignal): Prom
   const reported = new AbortController();
   const report = (until: AbortSignal) =>
     access.use(async (kube) => {
-      const nextMs = await reporter.round(kube, until);
+      const nextMs = await reporter.reconcile(kube, until);
       reported.abort();
       return nextMs;
     });
   const firstReport = () =>
     delay(timeouts.ms(pace.firstReportMs), AbortSignal.any([signal, reported.signal])).catch(() => undefined);
-  const keepAccess = loop("access", pace.accessMs, {
+  const accessLoop = loop("access", pace.accessMs, {
     triggers: [throttled(access.rejected, timeouts.ms(pace.accessMs))],
-    round: async (until) => Math.max(await access.round(until), timeouts.ms(pace.accessMs)),
+    round: async (until) => Math.max(await access.reconcile(until), timeouts.ms(pace.accessMs)),
   });
   await access.opened(signal);
   await Promise.all([
-    keepAccess,
+    accessLoop,
     firstReport().then(() => loop("heartbeat", pace.heartbeatMs, { round: heartbeat })),
     loop("report", pace.reportMs, {
       triggers: [

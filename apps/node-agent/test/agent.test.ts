@@ -177,7 +177,7 @@ describe("node-agent on a real API server", function () {
     agent = startAgent(bootstrap.path);
     const { metadata } = await reported("a report", isComplete);
     // Handshake times and counters keep changing for thirty passes, as they do in a real mesh.
-    for (let round = 0; round < 6; round += 1) {
+    for (let pass = 0; pass < 6; pass += 1) {
       setStatus({});
       await delay(500);
     }

@@ -67,7 +67,7 @@ describe("an agent with every role", function () {
   const resources = new AsyncDisposableStack();
   /** The period that each loop's last pass returned. */
   const periods = new Map<string, number>();
-  const count = { rounds: 0, processes: 0 };
+  const count = { passes: 0, processes: 0 };
   const hostEvents = new Notifier();
   const startProcess = <T>(result: T): Promise<T> => (++count.processes, Promise.resolve(result));
   const onSpawn = (): void => void ++count.processes;
@@ -88,7 +88,7 @@ describe("an agent with every role", function () {
       const loops = role.loops().map((loop) => ({
         ...loop,
         round: async (signal: AbortSignal) => {
-          count.rounds += 1;
+          count.passes += 1;
           // A loop that fails is retried all the time.
           periods.set(loop.name, 0);
           const periodMs = (await loop.round(signal)) ?? loop.everyMs ?? RESYNC_MS;
@@ -105,7 +105,7 @@ describe("an agent with every role", function () {
       events: { host: hostEvents.trigger, slurmd: NEVER, slurmctld: NEVER },
       observe: async () => observed,
       invalidate: onSpawn,
-      act: (action) => startProcess(void (observed = applyAction(observed, action))),
+      execute: (action) => startProcess(void (observed = applyAction(observed, action))),
       observeController: async () => ({ unit: "inactive" }),
       view: () => startProcess({ states: ["IDLE"] }),
     } satisfies Partial<SlurmDriver>;
@@ -134,7 +134,7 @@ describe("an agent with every role", function () {
       host: {
         changed: NEVER,
         observe: async () => ({ accounts: [], groups: [] }),
-        act: () => startProcess(undefined),
+        execute: () => startProcess(undefined),
         changeGroup: () => startProcess(undefined),
         createHomes: () => startProcess(true),
         writeRootKeys: async () => {},
@@ -265,14 +265,14 @@ describe("an agent with every role", function () {
       });
     const requests = (): number =>
       [...api.requests].reduce((sum, [verb, times]) => sum + (verb === "watch" ? 0 : times), 0);
-    const roundsPerMinute = (): number => [...periods.values()].reduce((sum, ms) => sum + 60_000 / ms, 0);
+    const passesPerMinute = (): number => [...periods.values()].reduce((sum, ms) => sum + 60_000 / ms, 0);
     await soon(
-      "fewer than 35 scheduled rounds a minute",
-      () => renew() !== undefined && roundsPerMinute() < 35,
+      "fewer than 35 scheduled passes a minute",
+      () => renew() !== undefined && passesPerMinute() < 35,
     );
     const before = { ...count, requests: requests() };
     for (let times = 0; times < 20; times += 1) await delay(150).then(renew);
-    expect(count.rounds - before.rounds, "rounds").to.be.at.most(3);
+    expect(count.passes - before.passes, "passes").to.be.at.most(3);
     expect(count.processes - before.processes, "process starts").to.be.at.most(1);
     expect(requests() - before.requests, "requests").to.be.at.most(2);
     expect(api.openWatches, "watches").to.be.at.most(11);

@@ -3,7 +3,7 @@ import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import fc from "fast-check";
 import { kubernetesCondition, meshCondition, slurmCondition } from "../src/report/conditions.ts";
-import { changedParts, isReported } from "../src/report/difference.ts";
+import { changedFields, isReported } from "../src/report/difference.ts";
 import { meshReach, meshReport } from "../src/report/mesh.ts";
 import { planStatus, type ReportObserved } from "../src/report/status.ts";
 import { CAPABILITIES, CLOCK, nodeStatus, NOW_MS, peer, VERSIONS } from "./fixtures.ts";
@@ -342,7 +342,7 @@ describe("status", () => {
     const wanted = { ...others, mesh: rest };
     const kept = { ...others, mesh: { ...rest, peers: [] } };
     expect(isReported(wanted, kept)).to.equal(true);
-    expect(changedParts(wanted, kept)).to.deep.equal([]);
+    expect(changedFields(wanted, kept)).to.deep.equal([]);
     expect(isReported(kept, wanted)).to.equal(false);
   });
 
@@ -350,8 +350,8 @@ describe("status", () => {
     const before = planStatus(observed({}), NOW_MS);
     const [first, ...others] = before.conditions ?? [];
     const after = { ...before, roles: ["server"], conditions: others };
-    expect(changedParts(after, before)).to.have.members(["roles", first?.type]);
-    expect(changedParts(before, before)).to.deep.equal([]);
+    expect(changedFields(after, before)).to.have.members(["roles", first?.type]);
+    expect(changedFields(before, before)).to.deep.equal([]);
   });
 
   it("keeps transition times, and the condition of a restarting kubelet", () => {

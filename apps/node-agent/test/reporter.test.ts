@@ -81,9 +81,9 @@ describe("reporter", () => {
     });
   }
 
-  async function rounds(count: number): Promise<void> {
-    for (let round = 0; round < count; round += 1) {
-      await reporter.round(kube, signal);
+  async function runPasses(count: number): Promise<void> {
+    for (let pass = 0; pass < count; pass += 1) {
+      await reporter.reconcile(kube, signal);
       now += 5000;
     }
   }
@@ -100,10 +100,10 @@ describe("reporter", () => {
       },
     };
     reporter = start({ capabilities: async () => capabilities });
-    await reporter.round(older, signal);
+    await reporter.reconcile(older, signal);
     expect(kube.status?.capabilities).to.deep.equal(CAPABILITIES);
     now += 60_000;
-    await reporter.round(kube, signal);
+    await reporter.reconcile(kube, signal);
     expect(kube.status?.capabilities).to.deep.equal(capabilities);
   });
 
@@ -120,10 +120,10 @@ describe("reporter", () => {
       },
     };
     reporter = start({ capabilities: async () => capabilities });
-    await reporter.round(older, signal);
+    await reporter.reconcile(older, signal);
     expect(kube.status?.capabilities).to.deep.equal(released);
     now += 60_000;
-    await reporter.round(kube, signal);
+    await reporter.reconcile(kube, signal);
     expect(kube.status?.capabilities).to.deep.equal(capabilities);
   });
 
@@ -138,10 +138,10 @@ describe("reporter", () => {
         throw new KubeError(".status.storage.disks: field not declared in schema", { status: 500 });
       },
     };
-    await reporter.round(older, signal);
+    await reporter.reconcile(older, signal);
     expect(kube.status?.storage).to.deep.equal(released);
     now += 60_000;
-    await reporter.round(kube, signal);
+    await reporter.reconcile(kube, signal);
     expect(kube.status?.storage).to.deep.equal(storage);
   });
 
@@ -155,17 +155,17 @@ describe("reporter", () => {
         throw new KubeError(".status.environments.buildsSources: field not declared", { status: 500 });
       },
     };
-    await reporter.round(older, signal);
+    await reporter.reconcile(older, signal);
     expect(kube.status?.environments).to.deep.equal({ images: [] });
     now += 60_000;
-    await reporter.round(kube, signal);
+    await reporter.reconcile(kube, signal);
     expect(kube.status?.environments).to.deep.equal(environments);
   });
 
   it("shows the condition Ready in the pass after it is set", async () => {
     const shown: unknown[] = [];
     reporter = start({ showReady: async (ready?: { status: string }) => shown.push(ready?.status) });
-    await rounds(1);
+    await runPasses(1);
     const lastTransitionTime = new Date(NOW_MS).toISOString();
     const ready = {
       type: "Ready",
@@ -174,14 +174,14 @@ describe("reporter", () => {
       message: "",
       lastTransitionTime,
     } as const;
-    await rounds(1);
+    await runPasses(1);
     kube.status = { ...kube.status, conditions: [...(kube.status?.conditions ?? []), ready] };
-    await rounds(1);
+    await runPasses(1);
     expect(shown).to.deep.equal([undefined, undefined, "True"]);
   });
 
   it("writes once, and reads twice a minute", async () => {
-    await rounds(24);
+    await runPasses(24);
     expect({ writes: kube.writes, reads: kube.reads }).to.deep.equal({ writes: 1, reads: 4 });
   });
 
@@ -191,14 +191,14 @@ describe("reporter", () => {
   ]) {
     it(`reports a chrony that ${what} in two queries, but not one that restarts`, async () => {
       // Seven passes include one query.
-      await rounds(7);
+      await runPasses(7);
       chrony = { ...CLOCK, tracking };
-      await rounds(7);
+      await runPasses(7);
       chrony = CLOCK;
-      await rounds(7);
+      await runPasses(7);
       expect(kube.writes).to.equal(1);
       chrony = { ...CLOCK, tracking };
-      await rounds(14);
+      await runPasses(14);
       expect(kube.writes).to.equal(2);
     });
   }
@@ -206,19 +206,19 @@ describe("reporter", () => {
   it("does not query bootstrap or the kubelet in a pass between two polls", async () => {
     let polls = 0;
     reporter = start({ isKubeletHealthy: async () => ++polls > 0 });
-    await reporter.round(kube, signal);
+    await reporter.reconcile(kube, signal);
     now += 1000;
     slurm = { slurmd: { state: "Running" } };
-    expect(await reporter.round(kube, signal)).to.equal(4000);
+    expect(await reporter.reconcile(kube, signal)).to.equal(4000);
     expect([polls, kube.status?.slurm]).to.deep.equal([1, slurm]);
   });
 
   it("keeps the reported SLURM status until the role has observed the node", async () => {
     slurm = { slurmd: { state: "Running" } };
-    await rounds(1);
+    await runPasses(1);
     slurm = undefined;
     reporter = start();
-    await rounds(8);
+    await runPasses(8);
     expect(kube.writes).to.equal(1);
     expect(kube.status?.slurm).to.deep.equal({ slurmd: { state: "Running" } });
   });
@@ -231,7 +231,7 @@ describe("reporter", () => {
 
     beforeEach(async () => {
       others = [{ name: "storage", status: { storage }, conditions: [mounted] }];
-      await rounds(1);
+      await runPasses(1);
     });
 
     it("reports its status and condition, and the role storage last", () => {
@@ -241,7 +241,7 @@ describe("reporter", () => {
 
     it("keeps them while the role has not observed the node", async () => {
       others = [{ name: "storage", status: undefined, conditions: undefined }];
-      await rounds(2);
+      await runPasses(2);
       expect(kube.writes).to.equal(1);
     });
 
@@ -251,7 +251,7 @@ describe("reporter", () => {
     ] as const) {
       it(`removes them when ${when}`, async () => {
         others = [...roles];
-        await rounds(1);
+        await runPasses(1);
         expect(kube.status).to.not.have.property("storage");
         expect(kube.status?.roles).to.not.include("storage");
         expect(types()).to.not.include("StorageMounted");
@@ -260,33 +260,35 @@ describe("reporter", () => {
   });
 
   it("restores a field that was removed, and follows the spec", async () => {
-    await rounds(1);
+    await runPasses(1);
     kube.status = undefined;
     kube.generation = 2;
-    await rounds(8);
+    await runPasses(8);
     expect(kube.writes).to.equal(2);
     expect(kube.status).to.include({ observedGeneration: 2 });
   });
 
   it("fails while the API is down, and reads the ClusterNode again afterwards", async () => {
-    await rounds(1);
+    await runPasses(1);
     node = nodeStatus({ label: "rack4" });
     kube.isDown = true;
-    expect(await reporter.round(kube, signal).catch((error: unknown) => error)).to.be.instanceOf(KubeError);
+    expect(await reporter.reconcile(kube, signal).catch((error: unknown) => error)).to.be.instanceOf(
+      KubeError,
+    );
     kube.isDown = false;
     const { reads } = kube;
-    await rounds(1);
+    await runPasses(1);
     expect(kube.reads).to.equal(reads + 1);
     expect(kube.status?.label).to.equal("rack4");
   });
 
   it("keeps the mesh status while bootstrap has none yet, but not forever", async () => {
-    await rounds(1);
+    await runPasses(1);
     const { mesh: _, ...starting } = nodeStatus();
     node = starting;
-    await rounds(5);
+    await runPasses(5);
     expect(kube.writes).to.equal(1);
-    await rounds(3);
+    await runPasses(3);
     expect(kube.status?.conditions?.[0]).to.include({ type: "MeshConnected", status: "Unknown" });
   });
 
@@ -300,27 +302,27 @@ describe("reporter", () => {
     ["has no peers any more", { ...meshless, mesh: { ...mesh, peers: [] } }, "NoPeers"],
   ] satisfies [string, NodeStatus, string][])
     it(`reports a mesh that ${what} at the second poll in a row, and ignores a restart of WireGuard`, async () => {
-      for (node of [nodeStatus(), without, nodeStatus(), without]) await rounds(1);
+      for (node of [nodeStatus(), without, nodeStatus(), without]) await runPasses(1);
       expect(kube.writes).to.equal(1);
-      await rounds(1);
+      await runPasses(1);
       expect(kube.status?.conditions?.[0]).to.include({ type: "MeshConnected", reason });
     });
 
   it("ignores a restart of bootstrap, and reports a long outage", async () => {
-    await rounds(1);
+    await runPasses(1);
     node = undefined;
-    await rounds(5);
+    await runPasses(5);
     expect(kube.writes).to.equal(1);
-    await rounds(3);
+    await runPasses(3);
     expect(kube.status?.conditions?.[0]).to.include({ type: "MeshConnected", status: "Unknown" });
     node = nodeStatus();
-    await rounds(1);
+    await runPasses(1);
     expect(kube.status?.conditions?.[0]).to.include({ status: "True" });
   });
 
   it("reports nothing before bootstrap has responded", async () => {
     node = undefined;
-    expect(await reporter.round(kube, signal).catch((error: unknown) => error)).to.be.instanceOf(Error);
+    expect(await reporter.reconcile(kube, signal).catch((error: unknown) => error)).to.be.instanceOf(Error);
     expect(kube.writes).to.equal(0);
   });
 });

@@ -13,8 +13,8 @@ import { waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
 import { cephLayout, type StorageRoots } from "@cluster-os/storage";
 import { disksDirectory } from "./ceph/disk-store.ts";
 import { BUSY_MS } from "./ceph/node.ts";
-import { openCeph, type CephParts } from "./ceph/parts.ts";
-import type { StorageContext, StoragePart } from "./context.ts";
+import { openCeph, type CephComponents } from "./ceph/components.ts";
+import type { StorageContext, StorageComponent } from "./context.ts";
 import { DiskReport, type DiskFacts } from "./disk-report.ts";
 import { exists, makeDirectory, readJson } from "./drivers/files.ts";
 import type { Host } from "./host.ts";
@@ -32,8 +32,8 @@ export interface AgentOptions {
   readonly host: Host;
   /** Called once the mesh address exists. */
   queryTimeouts(): Promise<Timeouts>;
-  openHome(context: StorageContext): StoragePart<HomeStatus>;
-  openDirectories(context: StorageContext): StoragePart<DirectoriesStatus>;
+  openHome(context: StorageContext): StorageComponent<HomeStatus>;
+  openDirectories(context: StorageContext): StorageComponent<DirectoriesStatus>;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
@@ -55,8 +55,8 @@ class Agent {
   readonly #restart = new AbortController();
   readonly #signal: AbortSignal;
   readonly #disk: DiskReport;
-  readonly #home: StoragePart<HomeStatus>;
-  readonly #directories: StoragePart<DirectoriesStatus>;
+  readonly #home: StorageComponent<HomeStatus>;
+  readonly #directories: StorageComponent<DirectoriesStatus>;
   /** The error of each loop whose last pass failed. */
   readonly #problems = new Map<string, string>();
   /** Fires when the agent's state may have changed. Each loop selects from it what it depends on. */
@@ -64,7 +64,7 @@ class Agent {
   readonly #diskChanged = new Notifier();
   readonly #resources = new DisposableStack();
   #desired: StorageNodeSpec | undefined;
-  #ceph: CephParts | undefined;
+  #ceph: CephComponents | undefined;
   #timeouts = Timeouts.DEFAULT;
   /** What is reported until the first probe of the mount. */
   #waiting: StorageNodeStatus["mount"] = { state: "Starting" };
@@ -100,8 +100,8 @@ class Agent {
         what: "the first probe",
         timeoutMs: 5_000,
       }).catch(() => {});
-    for (const [name, part] of Object.entries({ home: this.#home, directories: this.#directories }))
-      this.#startLoop({ name, triggers: part.triggers, round: (signal) => part.round(signal) });
+    for (const [name, component] of Object.entries({ home: this.#home, directories: this.#directories }))
+      this.#startLoop({ name, triggers: component.triggers, round: (signal) => component.reconcile(signal) });
     this.#startLoop({
       name: "report",
       triggers: [
@@ -188,8 +188,8 @@ class Agent {
     this.#waiting = { state };
     const timeouts = (this.#timeouts = await this.#options.queryTimeouts());
     const beforeUnmount = async (): Promise<void> => {
-      for (const part of [this.#directories, this.#home])
-        await part.beforeUnmount?.().catch((error: unknown) => {
+      for (const component of [this.#directories, this.#home])
+        await component.beforeUnmount?.().catch((error: unknown) => {
           logger.warn("cannot release the bind mounts", { error: describeError(error) });
         });
     };

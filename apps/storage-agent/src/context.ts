@@ -1,4 +1,4 @@
-/** What the parts of storage-agent share. The functions of the context read from memory and never block. */
+/** What the components of storage-agent share. The functions of the context read from memory and never block. */
 import type { StorageNodeSpec, StorageNodeStatus } from "@cluster-os/api";
 import type { Trigger } from "@cluster-os/reconcile";
 import type { Clock, Logger, Timeouts } from "@cluster-os/std";
@@ -27,11 +27,11 @@ export interface StorageContext {
   readonly logger: Logger;
 }
 
-/** A part of the agent that runs in a loop of its own. */
-export interface StoragePart<Status> {
+/** A component of the agent that runs in a loop of its own. */
+export interface StorageComponent<Status> {
   readonly triggers: readonly Trigger[];
   /** Resolves to the longest pause before the next pass. An error is logged, and the pass is retried. */
-  round(signal: AbortSignal): Promise<number>;
+  reconcile(signal: AbortSignal): Promise<number>;
   status(): Status | undefined;
   /** Releases bind mounts before /srv/cluster-os is detached. It may be called during a pass. */
   beforeUnmount?(): Promise<void>;

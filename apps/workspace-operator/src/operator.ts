@@ -40,7 +40,7 @@ export function createOperator(options: OperatorContext): Manager {
   return context.manager;
 }
 
-/** The shared parts without any controller. */
+/** Creates the shared context, without any controller. */
 export function createContext(options: OperatorContext): WorkspaceContext {
   const context = createControllerContext({ ...options, name: WORKSPACE_OPERATOR_NAME });
   const { watch } = context;

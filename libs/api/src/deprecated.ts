@@ -97,3 +97,13 @@ export {
   /** @deprecated Import it from `@cluster-os/config`. */
   withJoinKey,
 } from "@cluster-os/config";
+export {
+  /** @deprecated Use `GossipKeyReport`. */
+  GossipKeyReport as RingKeyReport,
+} from "./gossip-keys.ts";
+export {
+  /** @deprecated Use `MERGE_FROZEN_LABEL`. */
+  MERGE_FROZEN_LABEL as MERGER_FROZEN_LABEL,
+  /** @deprecated Use `MERGE_OBJECT`. */
+  MERGE_OBJECT as MERGER_OBJECT,
+} from "./objects/names.ts";

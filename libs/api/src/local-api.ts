@@ -22,7 +22,7 @@ import {
 } from "./local-operations.ts";
 import { RELEASE_ROUTES } from "./release-upgrade.ts";
 import { NodeStatus } from "./node-status.ts";
-import { RingKeyReport } from "./ring-keys.ts";
+import { GossipKeyReport } from "./gossip-keys.ts";
 import { SupportReportResponse, SupportReportRequest } from "./support.ts";
 
 /** The socket of bootstrap's read-only endpoints. Root and the group {@link LOCAL_API_GROUP} may open it. */
@@ -93,7 +93,7 @@ export const LOCAL_API = {
     access: "group",
     description:
       "The ring key that encrypts gossip and which members have the newest one, as printed by `cluster-os key status -o json`.",
-    answer: RingKeyReport,
+    answer: GossipKeyReport,
   },
   rotateRingKey: {
     method: "POST",
@@ -102,7 +102,7 @@ export const LOCAL_API = {
     description:
       "Creates a new ring key and distributes it to all admitted members, unless a rotation is already in progress. " +
       "Returns 409 on a node that is not a server.",
-    answer: RingKeyReport,
+    answer: GossipKeyReport,
   },
   agentCertificate: {
     method: "POST",

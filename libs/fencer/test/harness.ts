@@ -59,7 +59,7 @@ export class FencerHarness implements AsyncDisposable {
   }
 
   get heartbeatFile(): string {
-    return join(this.directory, "acts");
+    return join(this.directory, "actions");
   }
 
   /** Waits for the program's first heartbeat, and returns its process ID. */

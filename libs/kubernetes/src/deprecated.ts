@@ -9,3 +9,7 @@ export {
   /** @deprecated Use `TIMEOUT_SCALE_VARIABLE`. */
   TIMEOUT_SCALE_VARIABLE as PATIENCE_VARIABLE,
 } from "./render/scale-pod-timeouts.ts";
+export {
+  /** @deprecated Use `UpgradeComponent`. */
+  type UpgradeComponent as UpgradePart,
+} from "./distribution.ts";

@@ -86,7 +86,7 @@ export interface KubernetesVersions {
 }
 
 /** The components that are upgraded together. On a worker, upgrading "control-plane" does nothing. */
-export type UpgradePart = "control-plane" | "kubelet";
+export type UpgradeComponent = "control-plane" | "kubelet";
 
 export interface KubernetesStatus {
   /** The node's role according to the files on its disk. Kubernetes may not be running. */
@@ -242,14 +242,14 @@ export interface Distribution {
   /** Imports the installed package's images and waits for the import. Repeated calls are cheap. */
   loadImages(signal: AbortSignal): Promise<void>;
   /**
-   * Upgrades one part of this node to the installed version. Pods keep running. With `control-plane`, etcd and the API server are
+   * Upgrades one component of this node to the installed version. Pods keep running. With `control-plane`, etcd and the API server are
    * each down for a few seconds. Idempotent, and resumes an interrupted upgrade. The caller must:
    *
    * - upgrade one node and one minor version at a time;
    * - upgrade `control-plane` on all servers first, because no kubelet may be newer than any API server;
    * - install the package on every node before that, because new pods may be scheduled to any node.
    */
-  upgrade(part: UpgradePart, signal: AbortSignal): Promise<void>;
+  upgrade(component: UpgradeComponent, signal: AbortSignal): Promise<void>;
   /** Returns this node's Kubernetes status. Changes nothing, and returns within a few seconds even if components are broken. */
   status(signal: AbortSignal): Promise<KubernetesStatus>;
   /**

@@ -19,7 +19,7 @@ export type {
   RestoreRequest,
   RestoreSource,
   ServerAddress,
-  UpgradePart,
+  UpgradeComponent,
 } from "./distribution.ts";
 export { KubernetesError } from "./errors.ts";
 export type { CertificateState } from "./plan/certificates.ts";

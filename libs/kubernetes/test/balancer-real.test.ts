@@ -72,7 +72,7 @@ describe("a real haproxy in front of API servers", function () {
   });
 
   async function startServer(index: number): Promise<void> {
-    const lateMs = timeoutsOf(host).ms(CHECKS_MS.several.answer + 500);
+    const lateMs = timeoutsOf(host).ms(CHECKS_MS.several.response + 500);
     const server = startProcess(
       addressOf(index),
       join(root, "key.pem"),

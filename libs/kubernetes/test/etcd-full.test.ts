@@ -16,29 +16,29 @@ const { signal } = new AbortController();
 describe("the health of etcd's members", () => {
   const status = (...errors: readonly string[]) => MemberStatus.parse({ header: { member_id: "7" }, errors });
   const cases = [
-    { name: "a member without errors", errors: [], isWell: true, outOfRoom: [] },
-    { name: "a member without a leader", errors: ["etcdserver: no leader"], isWell: false, outOfRoom: [] },
+    { name: "a member without errors", errors: [], isHealthy: true, outOfRoom: [] },
+    { name: "a member without a leader", errors: ["etcdserver: no leader"], isHealthy: false, outOfRoom: [] },
     {
       name: "a member that reports another's alarm",
       errors: ["memberID:8 alarm:CORRUPT "],
-      isWell: true,
+      isHealthy: true,
       outOfRoom: [],
     },
-    { name: "a corrupt member", errors: ["memberID:7 alarm:CORRUPT "], isWell: false, outOfRoom: [] },
+    { name: "a corrupt member", errors: ["memberID:7 alarm:CORRUPT "], isHealthy: false, outOfRoom: [] },
     {
       name: "a member that is out of space",
       errors: ["memberID:7 alarm:NOSPACE "],
-      isWell: true,
+      isHealthy: true,
       outOfRoom: ["7"],
     },
     {
       name: "a member that reports two others as out of space",
       errors: ["memberID:8 alarm:NOSPACE ", "memberID:9  alarm:NOSPACE"],
-      isWell: true,
+      isHealthy: true,
       outOfRoom: ["8", "9"],
     },
   ];
-  for (const { name, errors, isWell: isHealthy, outOfRoom } of cases) {
+  for (const { name, errors, isHealthy: isHealthy, outOfRoom } of cases) {
     it(`${name} is ${isHealthy ? "healthy" : "unhealthy"}`, () => {
       expect(isMemberHealthy(status(...errors))).to.equal(isHealthy);
       expect(membersOutOfSpace(status(...errors))).to.deep.equal(outOfRoom);

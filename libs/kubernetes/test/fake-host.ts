@@ -137,7 +137,7 @@ export class FakeHost implements Host, FakeNode {
   }
 
   async makeFolder(path: string, mode: number): Promise<void> {
-    this.#note(`folder ${path} ${mode.toString(8)}`);
+    this.#note(`directory ${path} ${mode.toString(8)}`);
   }
 
   async link(from: string, to: string): Promise<void> {

@@ -124,7 +124,7 @@ export class FakeK3sHost implements Host, FakeK3sNode {
   }
 
   async makeFolder(path: string, mode: number): Promise<void> {
-    this.#note(`folder ${path} ${mode.toString(8)}`);
+    this.#note(`directory ${path} ${mode.toString(8)}`);
     await linuxHost.makeFolder(this.#at(path), mode);
   }
 

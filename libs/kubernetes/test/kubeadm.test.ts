@@ -217,14 +217,14 @@ describe("a failure of kubeadm", () => {
     await on(1).initServer(placement(1), signal);
     const credentials = await on(1).credentials("server", signal);
     const handle = cluster.handle.bind(cluster);
-    let refusals = 2;
+    let rejections = 2;
     cluster.handle = (from, request) => {
-      if (!request.url.endsWith("/v3/cluster/member/add") || refusals === 0) return handle(from, request);
-      refusals -= 1;
+      if (!request.url.endsWith("/v3/cluster/member/add") || rejections === 0) return handle(from, request);
+      rejections -= 1;
       return { status: 503, body: '{"code":14,"message":"etcdserver: unhealthy cluster"}' };
     };
     await on(2).joinServer({ ...placement(2, [1]), credentials }, signal);
-    expect(refusals).to.equal(0);
+    expect(rejections).to.equal(0);
     expect(cluster.members.map(({ name }) => name)).to.deep.equal([nodeName(1), nodeName(2)]);
   });
 

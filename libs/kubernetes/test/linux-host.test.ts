@@ -34,7 +34,7 @@ describe("linuxHost", () => {
   });
 
   it("appends to a log that only its owner can read", async () => {
-    const logPath = join(directory, "deep", "act.log");
+    const logPath = join(directory, "deep", "operation.log");
     for (const text of ["one", "two"]) {
       await linuxHost.run(
         { file: "sh", args: ["-c", `echo ${text}; echo ${text} >&2`], timeoutMs: 5000, logPath },

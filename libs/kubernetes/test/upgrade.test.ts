@@ -1,7 +1,7 @@
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { kubeadmDistribution } from "../src/drivers/index.ts";
-import type { Distribution, UpgradePart } from "../src/index.ts";
+import type { Distribution, UpgradeComponent } from "../src/index.ts";
 import { PATHS } from "../src/settings.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { FakeHost } from "./fake-host.ts";
@@ -60,8 +60,8 @@ function install({ host }: TestNode): void {
 const kubeadmOf = ({ host }: TestNode): readonly string[] =>
   host.commands.filter(({ file }) => file === "kubeadm").map(({ args }) => args.slice(0, 2).join(" "));
 
-/** Upgrades both parts in the order that a rollout uses. */
-async function upgradeBothParts(node: TestNode): Promise<void> {
+/** Upgrades both components in the order that a rollout uses. */
+async function upgradeBothComponents(node: TestNode): Promise<void> {
   await node.open().upgrade("control-plane", signal);
   await node.open().upgrade("kubelet", signal);
 }
@@ -84,7 +84,7 @@ describe("an upgrade with the kubeadm driver", () => {
     const { cluster: fake, nodes } = await cluster();
     for (const node of nodes) {
       install(node);
-      await upgradeBothParts(node);
+      await upgradeBothComponents(node);
     }
     expect(nodes.map(kubeadmOf)).to.deep.equal([
       ["upgrade apply", "upgrade node"],
@@ -110,7 +110,7 @@ describe("an upgrade with the kubeadm driver", () => {
     expect(versions).to.deep.equal([server, server, { ...server, controlPlane: undefined }]);
   });
 
-  it("upgrades only the requested part", async () => {
+  it("upgrades only the requested component", async () => {
     const { nodes } = await cluster();
     const [first, , worker] = nodes as [TestNode, TestNode, TestNode];
     install(first);
@@ -125,9 +125,9 @@ describe("an upgrade with the kubeadm driver", () => {
     const { nodes } = await cluster();
     for (const node of nodes) {
       install(node);
-      await upgradeBothParts(node);
+      await upgradeBothComponents(node);
       node.host.trace.length = 0;
-      await upgradeBothParts(node);
+      await upgradeBothComponents(node);
       expect(node.host.trace).to.deep.equal([]);
     }
   });
@@ -136,7 +136,7 @@ describe("an upgrade with the kubeadm driver", () => {
     const whole = await cluster();
     const [node] = whole.nodes as [TestNode];
     install(node);
-    await upgradeBothParts(node);
+    await upgradeBothComponents(node);
     const commands = node.host.commands.length;
     expect(commands).to.be.above(3);
     for (let cut = 1; cut <= commands; cut += 1) {
@@ -145,10 +145,10 @@ describe("an upgrade with the kubeadm driver", () => {
       install(first);
       const stop = new AbortController();
       first.host.afterCommand = (count) => count === cut && stop.abort(new Error("power"));
-      const tryUpgrade = (part: UpgradePart): Promise<void> =>
+      const tryUpgrade = (component: UpgradeComponent): Promise<void> =>
         first
           .open()
-          .upgrade(part, stop.signal)
+          .upgrade(component, stop.signal)
           .catch(() => undefined);
       await tryUpgrade("control-plane");
       const isInKubelet = !stop.signal.aborted;
@@ -171,15 +171,15 @@ describe("an upgrade with the kubeadm driver", () => {
     const [first] = nodes as [TestNode];
     install(first);
     first.host.failing.push("kubeadm upgrade");
-    for (const part of ["control-plane", "kubelet"] as const) {
+    for (const component of ["control-plane", "kubelet"] as const) {
       const failure: unknown = await first
         .open()
-        .upgrade(part, signal)
+        .upgrade(component, signal)
         .catch((error: unknown) => error);
       expect(failure)
         .to.be.instanceOf(Error)
         .with.property("message")
-        .that.includes(`kubeadm-upgrade-${part}.log`);
+        .that.includes(`kubeadm-upgrade-${component}.log`);
     }
     expect(first.host.files.get(PATHS.kubelet)).to.equal("hyperkube v1.34.4");
     expect(first.host.trace.join("\n")).to.not.include("restart kubelet.service");
@@ -192,10 +192,10 @@ describe("an upgrade with the kubeadm driver", () => {
     await first.open().upgrade("control-plane", signal);
     first.host.files.set(PATHS.version, "v1.34.9\n");
     first.host.commands.length = 0;
-    for (const part of ["control-plane", "kubelet"] as const) {
+    for (const component of ["control-plane", "kubelet"] as const) {
       const message = await first
         .open()
-        .upgrade(part, signal)
+        .upgrade(component, signal)
         .then(() => "nothing", String);
       expect(message).to.include("this node runs v1.35.4 and the package contains v1.34.9");
     }

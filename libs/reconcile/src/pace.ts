@@ -1,8 +1,8 @@
 import { backoffMs, type Rng } from "@cluster-os/std";
 
 /**
- * How a loop counts its period. "pause" counts from the end of a round, so slow rounds leave the CPU to others.
- * "interval" counts from the start of a round, so a heartbeat keeps its rate however long each round takes.
+ * How a loop counts its period. "pause" counts from the end of a pass, so slow passes leave the CPU to others.
+ * "interval" counts from the start of a pass, so a heartbeat keeps its rate however long each pass takes.
  */
 export type Pacing = "pause" | "interval";
 
@@ -10,16 +10,16 @@ export interface Pace {
   readonly pacing: Pacing;
   /** The period in milliseconds. */
   readonly everyMs: number;
-  /** How long the last round took, in milliseconds. */
+  /** How long the last pass took, in milliseconds. */
   readonly tookMs: number;
-  /** Consecutive failed rounds. */
+  /** Consecutive failed passes. */
   readonly failures: number;
 }
 
 const FIRST_RETRY_MS = 500;
 const LONGEST_RETRY_MS = 10_000;
 
-/** Milliseconds until the next round. Failed rounds are retried with backoff, which never exceeds an interval. */
+/** Milliseconds until the next pass. Failed passes are retried with backoff, which never exceeds an interval. */
 export function pauseMs({ pacing, everyMs, tookMs, failures }: Pace, rng: Rng): number {
   if (failures === 0) return pacing === "pause" ? everyMs : Math.max(0, everyMs - tookMs);
   const maxMs = pacing === "pause" ? LONGEST_RETRY_MS : everyMs;

@@ -7,40 +7,40 @@ import { Loop, whenChanged } from "../src/drivers/loop.ts";
 const common = { name: "test", clock: systemClock, rng: seededRng(1), logger: silentLogger };
 
 describe("Loop", () => {
-  it("never loses a poke, and never overlaps rounds", async () => {
-    let rounds = 0;
+  it("never loses a poke, and never overlaps passes", async () => {
+    let passes = 0;
     let running = 0;
     const round = async (): Promise<void> => {
       running += 1;
       expect(running).to.equal(1);
       await new Promise((resolve) => setImmediate(resolve));
-      rounds += 1;
+      passes += 1;
       running -= 1;
     };
     await using loop = new Loop({ ...common, round, everyMs: 60_000 });
-    await waitFor(() => rounds === 1, { what: "the first round", timeoutMs: 8000, everyMs: 1 });
+    await waitFor(() => passes === 1, { what: "the first pass", timeoutMs: 8000, everyMs: 1 });
     loop.poke();
-    await waitFor(() => rounds === 2, { what: "the poked round", timeoutMs: 8000, everyMs: 1 });
+    await waitFor(() => passes === 2, { what: "the poked pass", timeoutMs: 8000, everyMs: 1 });
     loop.poke();
     loop.poke();
-    await waitFor(() => rounds >= 3, { what: "the next poked round", timeoutMs: 8000, everyMs: 1 });
+    await waitFor(() => passes >= 3, { what: "the next poked pass", timeoutMs: 8000, everyMs: 1 });
   });
 
-  it("runs again after an event that arrives during a round, and unsubscribes when it stops", async () => {
+  it("runs again after an event that arrives during a pass, and unsubscribes when it stops", async () => {
     const changes = new Notifier();
-    let rounds = 0;
+    let passes = 0;
     const round = (): Promise<void> => {
-      rounds += 1;
-      if (rounds === 1) changes.notify();
+      passes += 1;
+      if (passes === 1) changes.notify();
       return Promise.resolve();
     };
     const loop = new Loop({ ...common, round, triggers: [changes.trigger] });
-    await waitFor(() => rounds === 2, { what: "the triggered round", timeoutMs: 8000, everyMs: 1 });
+    await waitFor(() => passes === 2, { what: "the triggered pass", timeoutMs: 8000, everyMs: 1 });
     await loop[Symbol.asyncDispose]();
     expect(changes.hasSubscribers).to.equal(false);
   });
 
-  it("pauses between the rounds of a loop that triggers itself", async () => {
+  it("pauses between the passes of a loop that triggers itself", async () => {
     const changes = new Notifier();
     const starts: number[] = [];
     const round = (): Promise<void> => {
@@ -49,28 +49,28 @@ describe("Loop", () => {
       return Promise.resolve();
     };
     await using _loop = new Loop({ ...common, round, triggers: [changes.trigger] });
-    await waitFor(() => starts.length >= 4, { what: "four rounds", timeoutMs: 8000, everyMs: 5 });
+    await waitFor(() => starts.length >= 4, { what: "four passes", timeoutMs: 8000, everyMs: 5 });
     expect(starts[3]! - starts[0]!).to.be.above(150);
   });
 
-  it("continues after a round that throws", async () => {
-    let rounds = 0;
+  it("continues after a pass that throws", async () => {
+    let passes = 0;
     const round = (): Promise<void> => {
-      rounds += 1;
-      return rounds === 1 ? Promise.reject(new Error("once")) : Promise.resolve();
+      passes += 1;
+      return passes === 1 ? Promise.reject(new Error("once")) : Promise.resolve();
     };
     await using _loop = new Loop({ ...common, round, everyMs: 1 });
-    await waitFor(() => rounds > 2, { what: "rounds after the failure", timeoutMs: 8000, everyMs: 5 });
+    await waitFor(() => passes > 2, { what: "passes after the failure", timeoutMs: 8000, everyMs: 5 });
   });
 
-  it("skips the pause if it is stopped during a round that still succeeds", async () => {
+  it("skips the pause if it is stopped during a pass that still succeeds", async () => {
     const round = (signal: AbortSignal): Promise<void> =>
       new Promise((resolve) => signal.addEventListener("abort", () => resolve()));
     const loop = new Loop({ ...common, everyMs: 3_600_000, round });
     await loop[Symbol.asyncDispose]();
   });
 
-  it("stops a round in flight", async () => {
+  it("stops a pass in flight", async () => {
     let reason: unknown;
     const loop = new Loop({
       ...common,

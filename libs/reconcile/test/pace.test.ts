@@ -13,13 +13,13 @@ describe("pace", () => {
     readonly pause: [number, number];
   }[] = [
     {
-      name: "waits for the rest of the interval after a fast round",
+      name: "waits for the rest of the interval after a fast pass",
       tookMs: 100,
       failures: 0,
       pause: [4900, 4900],
     },
-    { name: "keeps the schedule after a slow round", tookMs: 4000, failures: 0, pause: [1000, 1000] },
-    { name: "does not pause after a round that overran", tookMs: 9000, failures: 0, pause: [0, 0] },
+    { name: "keeps the schedule after a slow pass", tookMs: 4000, failures: 0, pause: [1000, 1000] },
+    { name: "does not pause after a pass that overran", tookMs: 9000, failures: 0, pause: [0, 0] },
     { name: "retries soon after a failure", tookMs: 100, failures: 1, pause: [250, 500] },
     { name: "backs off after more failures", tookMs: 100, failures: 3, pause: [1000, 2000] },
     { name: "never backs off for longer than the interval", tookMs: 4000, failures: 50, pause: [2500, 5000] },
@@ -33,7 +33,7 @@ describe("pace", () => {
     });
   }
 
-  it("a pause counts from the end of the round, and its backoff does not depend on the period", () => {
+  it("a pause counts from the end of the pass, and its backoff does not depend on the period", () => {
     const pace = { pacing: "pause", everyMs: 1000, tookMs: 900 } as const;
     expect(pauseMs({ ...pace, failures: 0 }, seededRng(1))).to.equal(1000);
     expect(pauseMs({ ...pace, failures: 50 }, seededRng(1))).to.be.within(5000, 10_000);
@@ -59,14 +59,14 @@ describe("repeat", () => {
 
   it("continues after failures and stops when aborted", async () => {
     const stop = new AbortController();
-    let rounds = 0;
+    let passes = 0;
     const round = async (): Promise<void> => {
-      rounds += 1;
-      if (rounds === 5) stop.abort();
-      if (rounds % 2 === 0) throw new Error("even");
+      passes += 1;
+      if (passes === 5) stop.abort();
+      if (passes % 2 === 0) throw new Error("even");
     };
     await repeat({ ...options, round }, stop.signal);
-    expect(rounds).to.equal(5);
+    expect(passes).to.equal(5);
   });
 
   it("logs a repeated failure once, and logs the recovery", async () => {
@@ -77,10 +77,10 @@ describe("repeat", () => {
       warn: (line: string) => void lines.push(line),
       info: (line: string) => void lines.push(line),
     };
-    let rounds = 0;
+    let passes = 0;
     const round = async (): Promise<void> => {
-      rounds += 1;
-      if (rounds <= 3) throw new Error("no API");
+      passes += 1;
+      if (passes <= 3) throw new Error("no API");
       stop.abort();
     };
     await repeat({ ...options, logger, round }, stop.signal);

@@ -2,7 +2,8 @@ import type { SlurmNodeSettings } from "@cluster-os/api";
 import { z } from "zod";
 
 /** The output of a SLURM command is malformed or reports an error. Callers must not infer any node or job state from it. */
-export class SlurmAnswerError extends Error {
+export class SlurmOutputError extends Error {
+  /** The released name, which callers may compare. */
   override readonly name = "SlurmAnswerError";
 }
 
@@ -77,7 +78,7 @@ export const SQUEUE_QUERY = {
 } as const;
 const QUEUE_HEADER = "JOBID|STATE|START_TIME|REASON";
 
-/** Parses `scontrol show nodes --json`. Throws a {@link SlurmAnswerError} if the output is incomplete or reports an error. */
+/** Parses `scontrol show nodes --json`. Throws a {@link SlurmOutputError} if the output is incomplete or reports an error. */
 export function parseNodes(text: string): readonly RegisteredNode[] {
   return read(Nodes, text, "scontrol show nodes").nodes.map((node) => {
     // Strip the socket affinity, as in gpu:2(S:0-1).
@@ -108,10 +109,10 @@ export function parseNodes(text: string): readonly RegisteredNode[] {
   });
 }
 
-/** Parses the output of {@link SQUEUE_QUERY}. Throws a {@link SlurmAnswerError} if it is malformed. */
+/** Parses the output of {@link SQUEUE_QUERY}. Throws a {@link SlurmOutputError} if it is malformed. */
 export function parseJobs(text: string): Queue {
   const [header, ...lines] = text.trimEnd().split("\n");
-  if (header !== QUEUE_HEADER) throw new SlurmAnswerError("cannot parse the output of squeue");
+  if (header !== QUEUE_HEADER) throw new SlurmOutputError("cannot parse the output of squeue");
   const jobs = lines.map(parseJob);
   const count = (...states: readonly string[]): number =>
     jobs.filter(({ state }) => states.includes(state)).length;
@@ -134,7 +135,7 @@ interface QueuedJob {
 function parseJob(line: string): QueuedJob {
   const [, id, state, start, reason] = /^(\d+)\|([A-Z_]+)\|(\d+|N\/A)\|(.*)$/.exec(line) ?? [];
   if (id === undefined || state === undefined || reason === undefined) {
-    throw new SlurmAnswerError("cannot parse a job in the output of squeue");
+    throw new SlurmOutputError("cannot parse a job in the output of squeue");
   }
   return { id: Number(id), state, startedAt: start === "N/A" ? undefined : Number(start), reason };
 }
@@ -166,9 +167,9 @@ function read<Shape extends z.ZodType<{ errors: readonly z.output<typeof Problem
   what: string,
 ): z.output<Shape> {
   const { data, error } = shape.safeParse(jsonOf(text, what));
-  if (!data) throw new SlurmAnswerError(`cannot parse the output of ${what}`, { cause: error });
+  if (!data) throw new SlurmOutputError(`cannot parse the output of ${what}`, { cause: error });
   const [problem] = data.errors;
-  if (problem) throw new SlurmAnswerError(`${what}: ${problem.error ?? problem.description ?? "failed"}`);
+  if (problem) throw new SlurmOutputError(`${what}: ${problem.error ?? problem.description ?? "failed"}`);
   return data;
 }
 
@@ -176,6 +177,6 @@ function jsonOf(text: string, what: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new SlurmAnswerError(`the output of ${what} is not JSON`, { cause });
+    throw new SlurmOutputError(`the output of ${what} is not JSON`, { cause });
   }
 }

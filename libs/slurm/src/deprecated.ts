@@ -21,3 +21,7 @@ export {
   /** @deprecated Use `rejectionReasonOf`. */
   rejectionReasonOf as refusalOf,
 } from "./trial.ts";
+export {
+  /** @deprecated Use `SlurmOutputError`. */
+  SlurmOutputError as SlurmAnswerError,
+} from "./command-output.ts";

@@ -13,7 +13,7 @@ export {
   parseJobs,
   SQUEUE_QUERY,
   parseNodes,
-  SlurmAnswerError,
+  SlurmOutputError,
   summarise,
   type JobCounts,
   type NodeView,

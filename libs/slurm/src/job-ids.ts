@@ -1,4 +1,4 @@
-import { SlurmAnswerError } from "./command-output.ts";
+import { SlurmOutputError } from "./command-output.ts";
 
 /** Arguments with which squeue lists every job that it knows. An array's tasks have the ID of the array. */
 export const JOB_IDS_ARGUMENTS = ["--all", "--states=all", "--format=%F|%T"] as const;
@@ -18,13 +18,13 @@ const FINISHED = new Set([
   "TIMEOUT",
 ]);
 
-/** The distinct IDs of unfinished jobs, in ascending order. Throws a {@link SlurmAnswerError} for any other output. */
+/** The distinct IDs of unfinished jobs, in ascending order. Throws a {@link SlurmOutputError} for any other output. */
 export function parseUnfinishedJobIds(text: string): readonly number[] {
   const [header, ...lines] = text.trimEnd().split("\n");
-  if (header !== HEADER) throw new SlurmAnswerError("cannot parse the output of squeue");
+  if (header !== HEADER) throw new SlurmOutputError("cannot parse the output of squeue");
   const ids = lines.flatMap((line) => {
     const [, id, state] = /^(\d+)\|([A-Z_]+)$/.exec(line) ?? [];
-    if (state === undefined) throw new SlurmAnswerError("cannot parse a job in the output of squeue");
+    if (state === undefined) throw new SlurmOutputError("cannot parse a job in the output of squeue");
     return FINISHED.has(state) ? [] : [Number(id)];
   });
   return [...new Set(ids)].sort((a, b) => a - b);

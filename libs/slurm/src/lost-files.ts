@@ -1,6 +1,6 @@
 /** Decides what happens to the jobs of a node whose open files on shared storage have failed. */
 import type { StorageFilesLost } from "@cluster-os/api";
-import { SlurmAnswerError } from "./command-output.ts";
+import { SlurmOutputError } from "./command-output.ts";
 
 /** None of these fields is text that a user chose. */
 const FIELDS = ["JobArrayID", "State", "StartTime", "EndTime", "BatchFlag", "Requeue"];
@@ -62,7 +62,7 @@ interface Job {
 function parseJob(line: string): Job {
   const [, job, state, start, end, batch, requeue] = LINE.exec(line.trim()) ?? [];
   if (job === undefined || state === undefined)
-    throw new SlurmAnswerError(`cannot read this line of squeue: ${line.slice(0, 200)}`);
+    throw new SlurmOutputError(`cannot read this line of squeue: ${line.slice(0, 200)}`);
   return {
     job,
     state,

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseJobs, parseNodes, SlurmAnswerError, summarise, type NodeView } from "@cluster-os/slurm";
+import { parseJobs, parseNodes, SlurmOutputError, summarise, type NodeView } from "@cluster-os/slurm";
 import { expect } from "chai";
 
 /** Reads output recorded from SLURM 24.11.5. test/slurmctld.sh produces the same kind of output. */
@@ -53,7 +53,7 @@ describe("the parsers of SLURM's output", () => {
   ];
   for (const { name, text } of invalidQueues) {
     it(`parseJobs rejects ${name}`, () => {
-      expect(() => parseJobs(text)).to.throw(SlurmAnswerError);
+      expect(() => parseJobs(text)).to.throw(SlurmOutputError);
     });
   }
 
@@ -70,7 +70,7 @@ describe("the parsers of SLURM's output", () => {
   ];
   for (const { name, text } of invalidNodes) {
     it(`parseNodes rejects ${name}`, () => {
-      expect(() => parseNodes(text)).to.throw(SlurmAnswerError);
+      expect(() => parseNodes(text)).to.throw(SlurmOutputError);
     });
   }
 

@@ -1,4 +1,4 @@
-import type { RingKeyReport } from "@cluster-os/api";
+import type { GossipKeyReport } from "@cluster-os/api";
 import { ringKeyNumber } from "@cluster-os/admission";
 import type { NodeProtocolStatus } from "@cluster-os/formation";
 import { nodeName } from "@cluster-os/identity";
@@ -7,7 +7,7 @@ import { healthOf } from "./reports.ts";
 import type { View } from "../view.ts";
 
 /** Builds `GET /v1/ring-keys`: the newest gossip encryption key, and which members have it. */
-export function ringKeyReport(view: View, { ringKey }: NodeProtocolStatus): RingKeyReport {
+export function ringKeyReport(view: View, { ringKey }: NodeProtocolStatus): GossipKeyReport {
   if (!ringKey) throw new PeerApiError(503, "this node is not in a cluster yet");
   return {
     number: ringKeyNumber(ringKey.newest),

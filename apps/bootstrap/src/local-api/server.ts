@@ -28,7 +28,7 @@ import {
   type PendingNodeEntry,
   type RecoverResponse,
   type RevokeResponse,
-  type RingKeyReport,
+  type GossipKeyReport,
   type SupportReportResponse,
   type DebianAgeReport,
   type ReleaseReport,
@@ -45,8 +45,8 @@ export interface LocalApiHandlers {
   members(): Promise<MemberList>;
   firewall(): Promise<FirewallReport>;
   agentCertificate(request: AgentCertificateRequest, signal: AbortSignal): Promise<AgentCertificateResponse>;
-  ringKeys(): Promise<RingKeyReport>;
-  rotateRingKey(): Promise<RingKeyReport>;
+  ringKeys(): Promise<GossipKeyReport>;
+  rotateRingKey(): Promise<GossipKeyReport>;
   /** Aborting the signal cancels the departure during the handover. */
   leave(request: LeaveRequest, signal: AbortSignal): Promise<LeaveResponse>;
   recover(request: RecoverRequest): Promise<RecoverResponse>;

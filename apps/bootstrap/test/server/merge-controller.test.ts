@@ -1,5 +1,5 @@
 import type { ClusterReportPayload } from "@cluster-os/admission";
-import { MERGER_FROZEN_LABEL, MERGER_OBJECT, ABANDONED_ANNOTATION, NAMESPACE } from "@cluster-os/api";
+import { MERGE_FROZEN_LABEL, MERGE_OBJECT, ABANDONED_ANNOTATION, NAMESPACE } from "@cluster-os/api";
 import type { OtherCluster } from "@cluster-os/formation";
 import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { FakeApiServer, NO_FAULTS } from "@cluster-os/kube/testing";
@@ -9,7 +9,7 @@ import { MergeController, type MergeStatus } from "../../src/server/merge/contro
 import { MergeStateObject } from "../../src/server/merge/object.ts";
 import { describeMergeStatus } from "../../src/server/merge/events.ts";
 
-const NAME = { name: MERGER_OBJECT, namespace: NAMESPACE };
+const NAME = { name: MERGE_OBJECT, namespace: NAMESPACE };
 
 /** A cluster with its own API server and leader. What it publishes reaches the other cluster immediately. */
 class SimulatedCluster implements AsyncDisposable {
@@ -83,7 +83,7 @@ class SimulatedCluster implements AsyncDisposable {
 
   async isFrozen(): Promise<boolean> {
     const object = await this.kube.find(RESOURCES.configMap, NAME);
-    return object?.metadata.labels?.[MERGER_FROZEN_LABEL] !== undefined;
+    return object?.metadata.labels?.[MERGE_FROZEN_LABEL] !== undefined;
   }
 
   /** Marks the cluster as abandoned, as `cluster-os dissolve --yes` does. */

@@ -7,14 +7,14 @@ import { BackupError } from "./errors.ts";
 
 /** Completes a private key to a pair, or generates one. */
 export async function sshKeyPair(
-  given: string | undefined,
+  existingKey: string | undefined,
 ): Promise<{ readonly sshKey: string; readonly publicKey: string }> {
   using resources = new DisposableStack();
   const path = `${await privateDirectory(resources)}/key`;
   const keygen = (...args: string[]) =>
     execa("ssh-keygen", ["-f", path, ...args], { reject: false, stdin: "ignore" });
-  if (given === undefined) await keygen("-t", "ed25519", "-N", "", "-C", "cluster-os-backup");
-  else await writeFile(path, `${given}\n`, { mode: 0o600 });
+  if (existingKey === undefined) await keygen("-t", "ed25519", "-N", "", "-C", "cluster-os-backup");
+  else await writeFile(path, `${existingKey}\n`, { mode: 0o600 });
   const { failed, code, stdout } = await keygen("-y", "-P", "");
   if (code === "ENOENT")
     throw new CommandError("this server lacks ssh", { hint: "apt-get install openssh-client" });

@@ -1,4 +1,4 @@
-import { ABANDONED_ANNOTATION, MERGER_OBJECT } from "@cluster-os/api";
+import { ABANDONED_ANNOTATION, MERGE_OBJECT } from "@cluster-os/api";
 import { tryApi } from "../api-call.ts";
 import { ApiOutageError } from "../api-errors.ts";
 import { annotating } from "../api-objects.ts";
@@ -61,6 +61,6 @@ async function abandon(server: Host, clusterId: string, { program, stdout }: Con
   const [seen] = await observe([server]);
   if (seen?.status === undefined) throw new ApiOutageError(seen?.statusError ?? `${server.name} is off`);
   if (seen.status.clusterId !== clusterId) return;
-  const call = annotating(MERGER_OBJECT, ABANDONED_ANNOTATION, "by-hand");
+  const call = annotating(MERGE_OBJECT, ABANDONED_ANNOTATION, "by-hand");
   stdout.write(await tryApi(server, { what: "dissolve this cluster", program }, call));
 }

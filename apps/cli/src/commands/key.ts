@@ -1,4 +1,4 @@
-import type { RingKeyReport } from "@cluster-os/api";
+import type { GossipKeyReport } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseFormat, parseWords } from "../arguments.ts";
 import { CommandError, UsageError, type Command, type Context } from "../command.ts";
@@ -36,7 +36,7 @@ export const key: Command = {
   },
 };
 
-async function rotate(context: Context): Promise<RingKeyReport> {
+async function rotate(context: Context): Promise<GossipKeyReport> {
   const server = await find(context, "server");
   let report = await (await server.api()).rotateRingKey();
   const end = context.clock.now() + ROTATION_TIMEOUT_MS;
@@ -47,12 +47,12 @@ async function rotate(context: Context): Promise<RingKeyReport> {
   return report;
 }
 
-async function readStatus(context: Context): Promise<RingKeyReport> {
+async function readStatus(context: Context): Promise<GossipKeyReport> {
   return (await (await find(context)).api()).ringKeys();
 }
 
 /** Renders `key status` as text. */
-function render({ number, stage, members }: RingKeyReport): string {
+function render({ number, stage, members }: GossipKeyReport): string {
   const live = members.filter(({ status }) => status === "healthy" || status === "suspect");
   const having = live.filter(({ isNewest }) => isNewest).length;
   const state = stage === "active" ? "is active" : "is being distributed";

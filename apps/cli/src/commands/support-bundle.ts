@@ -14,7 +14,7 @@ const AT_ONCE = 4;
 const MAX_REPORT_BYTES = 64 * 2 ** 20;
 
 /** One directory of the bundle. */
-interface Part {
+interface Section {
   readonly name: string;
   readonly read: () => Promise<Report>;
 }
@@ -43,14 +43,14 @@ export const supportBundle: Command = {
     }
     const time = new Date(context.clock.wallTime()).toISOString().replaceAll(/[-:]|\.\d+/g, "");
     const [path = `cluster-os-support-${time}.tar.gz`] = positionals;
-    const parts = await findParts(context);
-    await writeArchive(path, (add) => addParts(parts, add, context));
+    const sections = await findSections(context);
+    await writeArchive(path, (add) => addSections(sections, add, context));
     context.stdout.write(`Wrote ${path}. Look through it before you share it.\n`);
     return 0;
   },
 };
 
-async function findParts(context: Context): Promise<readonly Part[]> {
+async function findSections(context: Context): Promise<readonly Section[]> {
   const { kind, hosts } = await findSite(context);
   const observations = await observe(hosts);
   const server = pickServer(hosts, observations);
@@ -73,7 +73,7 @@ async function findParts(context: Context): Promise<readonly Part[]> {
 }
 
 /** Through bootstrap and the mesh, which need neither SSH nor Kubernetes. */
-async function otherNodes(host: Host, self: string): Promise<readonly Part[]> {
+async function otherNodes(host: Host, self: string): Promise<readonly Section[]> {
   const api = await host.api();
   const read = async (name: string): Promise<Report> => {
     const packed = Buffer.from((await api.supportReport(name)).report, "base64");
@@ -90,12 +90,12 @@ async function otherNodes(host: Host, self: string): Promise<readonly Part[]> {
     );
 }
 
-function missing(name: string, reason: string): Part {
+function missing(name: string, reason: string): Section {
   return { name, read: () => Promise.reject(new Error(reason)) };
 }
 
-async function addParts(parts: readonly Part[], add: AddReport, { stderr }: Context): Promise<void> {
-  const queue = parts.values();
+async function addSections(sections: readonly Section[], add: AddReport, { stderr }: Context): Promise<void> {
+  const queue = sections.values();
   const work = async (): Promise<void> => {
     for (const { name, read } of queue) {
       const report: Report = await read().catch((error: unknown) => ({

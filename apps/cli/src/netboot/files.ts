@@ -158,7 +158,7 @@ async function write(source: () => AsyncIterable<Buffer>, path: string): Promise
   return hash.digest("hex");
 }
 
-/** After a crash, `target` is complete or absent. The caller must hold the lock of its place. */
+/** After a crash, `target` is complete or absent. The caller must hold the lock of its directory. */
 async function replaceDirectory(target: string, fill: (draft: string) => Promise<void>): Promise<void> {
   const draft = `${target}.draft`;
   await rm(draft, { recursive: true, force: true });

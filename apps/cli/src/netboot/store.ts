@@ -139,7 +139,7 @@ export async function selectImage(
   host: NetbootHost,
   shared: string | undefined,
 ): Promise<Selection | undefined> {
-  const places = [
+  const candidates = [
     { image: await imageIn(host.localImage), source: "local" as const },
     {
       image: shared === undefined ? undefined : await imageIn(join(shared, "live")),
@@ -147,7 +147,7 @@ export async function selectImage(
     },
   ];
   const matches = ({ image }: Selection): number => Number(image.release === host.version);
-  return places
+  return candidates
     .flatMap(({ image, source }) => (image ? [{ image, source }] : []))
     .sort((left, right) => matches(right) - matches(left) || right.image.builtAt - left.image.builtAt)[0];
 }

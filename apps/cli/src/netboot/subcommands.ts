@@ -53,7 +53,7 @@ async function serveAndExit(run: string, { stderr }: Context): Promise<never> {
   }
 }
 
-/** A checkout must not answer on the LAN of the developer's computer, so the command runs on the lab's first machine. */
+/** A checkout must not respond on the LAN of the developer's computer, so the command runs on the lab's first machine. */
 async function forward(args: readonly string[], context: Context): Promise<number> {
   const { kind, hosts } = await findSite(context);
   if (kind !== "lab" || !hosts[0])

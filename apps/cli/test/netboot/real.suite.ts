@@ -48,7 +48,7 @@ describe("network boot, with the real dnsmasq and firewall in private namespaces
     writeFileAtomic(offerPath(run), JSON.stringify({ ...offer, endsAt }), { mode: 0o644 });
   const pids = async () => (await execa("ip", ["netns", "pids", node])).stdout.split("\n").filter(Boolean);
 
-  async function ask(...requests: PxeRequest[]): Promise<Record<string, PxeReply>> {
+  async function sendRequests(...requests: PxeRequest[]): Promise<Record<string, PxeReply>> {
     const client = join(import.meta.dirname, "pxe-client.ts");
     return JSON.parse((await inside(pc, ...NODE, client, JSON.stringify(requests))).stdout) as Record<
       string,
@@ -139,7 +139,7 @@ describe("network boot, with the real dnsmasq and firewall in private namespaces
       ...(architecture !== undefined && { architecture }),
       isExpected: false,
     }));
-    const replies = await ask(
+    const replies = await sendRequests(
       ...others,
       { name: "ARM iPXE", architecture: 11, isIpxe: true, isExpected: false },
       ...[0, 7, 9].map((architecture) => ({ name: `x86 ${architecture}`, architecture, isExpected: true })),
@@ -152,12 +152,12 @@ describe("network boot, with the real dnsmasq and firewall in private namespaces
 
   it("names iPXE to the firmware, and the script on the same LAN to iPXE", async () => {
     await inside(pc, "ip", "address", "add", `${PC}/24`, "dev", "eth0");
-    const menus = await ask(
+    const menus = await sendRequests(
       { name: "firmware", architecture: 0, isExpected: true },
       { name: "ipxe", architecture: 0, isIpxe: true, isExpected: true },
     );
     const direct = { address: PC, server: SERVER, isExpected: true };
-    const replies = await ask(
+    const replies = await sendRequests(
       { name: "bios", architecture: 0, item: menus["firmware"]!.item!, ...direct },
       { name: "bios ipxe", architecture: 0, isIpxe: true, item: menus["ipxe"]!.item!, ...direct },
       { name: "uefi 7", architecture: 7, ...direct },

@@ -81,7 +81,7 @@ export function planNodePatch(desired: DesiredNode, node: Node): NodePatch | und
 }
 
 /** The change of the labels or taints, if any, and the names that the operator owns afterwards. */
-interface Part<Change> {
+interface FieldPatch<Change> {
   readonly change: Change | undefined;
   readonly own: readonly string[];
 }
@@ -90,7 +90,7 @@ function planLabels(
   desired: DesiredNode["labels"],
   present: Readonly<Record<string, string>>,
   own: readonly string[],
-): Part<Record<string, string | null>> {
+): FieldPatch<Record<string, string | null>> {
   const set = Object.entries(desired).filter(([name, value]) => present[name] !== value);
   const removed = own.filter((name) => !(name in desired) && name in present);
   const change = Object.fromEntries([
@@ -111,7 +111,7 @@ function planTaints(
   desired: readonly Taint[],
   present: readonly Taint[],
   own: readonly string[],
-): Part<readonly Taint[] | null> {
+): FieldPatch<readonly Taint[] | null> {
   const desiredNames = desired.map(nameOfTaint);
   const changed = desired.filter(
     (taint) =>

@@ -61,8 +61,11 @@ interface Source {
 }
 
 /** Runs attempts until one succeeds or the user gives up. Returns what the host does next. */
-export async function runInstaller(given: InstallerOptions): Promise<"reboot" | "poweroff"> {
-  const options = given.server === undefined ? given : { ...given, screen: withTimeLimit(given.screen) };
+export async function runInstaller(configured: InstallerOptions): Promise<"reboot" | "poweroff"> {
+  const options =
+    configured.server === undefined
+      ? configured
+      : { ...configured, screen: withTimeLimit(configured.screen) };
   for (;;) {
     const outcome = await new Attempt(options).run();
     if (outcome !== "stopped") {

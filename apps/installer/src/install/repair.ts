@@ -1,4 +1,4 @@
-/** The Repair entry of the boot menu: copies `wifi` and `sshKeys` from the stick to a node that nobody can reach. */
+/** The Repair entry of the boot menu: copies `wifi` and `sshKeys` from the stick to an unreachable node. */
 import { isDeepStrictEqual } from "node:util";
 import {
   ConfigFileError,

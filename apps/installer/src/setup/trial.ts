@@ -95,7 +95,7 @@ export function describeTrial(timeouts: Timeouts): string {
   );
 }
 
-/** Tells the administrator what was undone and what to do. Returns undefined if nothing was. */
+/** Reports to the administrator what was undone and what to do. Returns undefined if nothing was. */
 export function describeUndone({ working, undone }: NetworkState): string | undefined {
   if (undone === undefined) return undefined;
   const fields = NetworkSettings.keyof().options.filter(

@@ -18,7 +18,7 @@ describe("the memory check of a network boot", () => {
     expect(check(2900)).to.equal("continues");
   });
 
-  it("tells a PC with 2 GiB what it needs, and powers it off", () => {
+  it("reports what a PC with 2 GiB needs, and powers it off", () => {
     expect(check(1950)).to.match(/^Installation stopped: this PC has 1950 MiB .* needs 2651 MiB[^]*\noff$/);
   });
 });

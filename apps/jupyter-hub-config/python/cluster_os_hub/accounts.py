@@ -105,7 +105,7 @@ class Accounts:
         if response.status < 300:
             return response
         message = str(response.json().get("message", f"HTTP status {response.status}"))
-        # 403 is about the hub's own token and says nothing about the user.
+        # 403 is about the hub's own token, not about the user.
         if response.status == 403 or response.status >= 500:
             raise Unavailable(message)
         raise Denied(response.status, message)

@@ -179,9 +179,9 @@ class Browser(requests.Session):
         assert "JupyterLab" in self.open(f"{base}lab").text
         self.trust_loopback()
         headers = {"X-XSRFToken": self.cookies.get("_xsrf", path=base)}
-        made = self.post(f"{self.hub.url}{base}api/{kind}", json=body, headers=headers).json()
+        created = self.post(f"{self.hub.url}{base}api/{kind}", json=body, headers=headers).json()
         cookie = "; ".join(f"{one.name}={one.value}" for one in self.cookies if base.startswith(one.path))
-        url = self.hub.url.replace("http", "ws") + base + path.format(**made)
+        url = self.hub.url.replace("http", "ws") + base + path.format(**created)
         return closing(websocket.create_connection(url, cookie=cookie, timeout=300))
 
     def run_cell(self, code, kernel="python3"):

@@ -37,13 +37,13 @@ export function readiness(seen: HubObservation): Finding {
   return finding("Ready", "True", "Serving", "The hub is serving.");
 }
 
-export interface StatusParts {
+export interface StatusSources {
   readonly hub: HubApi;
   readonly pods: Informer<Pod>;
   readonly frontDoor: FrontDoorReporter;
 }
 
-export function addStatusController(context: JupyterContext, { hub, pods, frontDoor }: StatusParts): void {
+export function addStatusController(context: JupyterContext, { hub, pods, frontDoor }: StatusSources): void {
   const controller = context.addController("status", async (name, signal) => {
     const object = context.jupyterHubs.store.get(name);
     if (!object) return undefined;

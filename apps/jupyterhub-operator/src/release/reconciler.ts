@@ -49,13 +49,13 @@ import { chartValues, releaseDigest, type Values } from "./values.ts";
 
 const FINALIZER = "cluster-os.dev/jupyterhub";
 const RELEASE_TIMEOUT_MS = 240_000;
-/** A first installation has nothing to roll back to, and a repeat would only start a slow hub from the beginning. */
+/** A first installation has nothing to roll back to, and a repeat would only restart a slow hub. */
 const INSTALL_TIMEOUT_MS = 600_000;
 /** The objects of the release are polled, which costs less memory than a watch for each kind. */
 const DRIFT_POLL_MS = 60_000;
 const REDEPLOY = `kubectl annotate --overwrite jupyterhub ${JUPYTERHUB_NAME} ${JUPYTERHUB_REDEPLOY_ANNOTATION}=$(date +%s)`;
 
-export interface ReleaseParts {
+export interface ReleaseOptions {
   readonly installation: Installation;
   readonly helm: Helm;
   readonly hub: HubApi;
@@ -69,8 +69,8 @@ interface Desired {
   readonly digest: string;
 }
 
-export function addReleaseController(context: JupyterContext, parts: ReleaseParts): void {
-  const reconciler = new ReleaseReconciler(context, parts);
+export function addReleaseController(context: JupyterContext, options: ReleaseOptions): void {
+  const reconciler = new ReleaseReconciler(context, options);
   // Helm waits once for the upgrade and once for its rollback.
   const timeoutMs = 2 * INSTALL_TIMEOUT_MS + 120_000;
   const controller = context.addController("release", (_key, signal) => reconciler.reconcile(signal), {
@@ -95,14 +95,14 @@ const notReleased = (reason: string, message: string): Finding =>
 
 class ReleaseReconciler {
   readonly #context: JupyterContext;
-  readonly #parts: ReleaseParts;
+  readonly #options: ReleaseOptions;
   #addressPlan: Values | undefined;
   #sharing: HubSharing = {};
   #manifest: { readonly revision: number; readonly objects: readonly AnyObject[] } | undefined;
 
-  constructor(context: JupyterContext, parts: ReleaseParts) {
+  constructor(context: JupyterContext, options: ReleaseOptions) {
     this.#context = context;
-    this.#parts = parts;
+    this.#options = options;
   }
 
   async reconcile(signal: AbortSignal): Promise<Outcome | undefined> {
@@ -158,7 +158,7 @@ class ReleaseReconciler {
     const parsed = JupyterHubSpec.safeParse(spec ?? {});
     if (!parsed.success)
       return parsed.error.issues.map(({ path, message }) => `spec.${path.join(".")}: ${message}`).join("; ");
-    const { installation } = this.#parts;
+    const { installation } = this.#options;
     const values = chartValues(
       parsed.data,
       installation,
@@ -184,7 +184,7 @@ class ReleaseReconciler {
   ): Promise<Outcome> {
     const { clock, events, jupyterHubs, timeouts } = this.#context;
     const usualMs = lastWorking(history) ? RELEASE_TIMEOUT_MS : INSTALL_TIMEOUT_MS;
-    const { helm, pods, timeoutMs = usualMs } = this.#parts;
+    const { helm, pods, timeoutMs = usualMs } = this.#options;
     const failures = before.status?.release?.digest === digest ? (before.status.release.failures ?? 0) : 0;
     const started = { digest, ...(failures > 0 && { failures }) };
     const releasing = finding("Released", "Unknown", "Releasing", "Helm is deploying the spec.");
@@ -236,7 +236,7 @@ class ReleaseReconciler {
 
   /** Helm refuses to work on a release with a pending revision. */
   async #recover(hub: JupyterHubObject, revision: number | undefined, signal: AbortSignal): Promise<Outcome> {
-    const { helm } = this.#parts;
+    const { helm } = this.#options;
     const note = `A release was interrupted. ${revision === undefined ? "Removing it." : `Rolling back to revision ${revision}.`}`;
     this.#context.events.record(hub, { type: "Warning", reason: "Interrupted", action: "Rollback", note });
     this.#manifest = undefined;
@@ -287,7 +287,7 @@ class ReleaseReconciler {
 
   async #drift(revision: number, known: readonly string[], signal: AbortSignal): Promise<Finding> {
     if (this.#manifest?.revision !== revision)
-      this.#manifest = { revision, objects: await this.#parts.helm.manifest(revision, signal) };
+      this.#manifest = { revision, objects: await this.#options.helm.manifest(revision, signal) };
     const changes = [...known];
     for (const object of this.#manifest.objects) {
       const { name } = object.metadata;
@@ -322,7 +322,7 @@ class ReleaseReconciler {
     const { client } = this.#context;
     if (!hub.metadata.finalizers?.includes(FINALIZER)) return undefined;
     if ((await claimNamespace(client, signal)) && !isUnmanaged(await this.#history(signal)))
-      await removeRelease(this.#context, this.#parts, signal);
+      await removeRelease(this.#context, this.#options, signal);
     this.#manifest = undefined;
     const latest = await client.find(JUPYTER_HUBS, hub.metadata, { signal });
     if (latest) await removeFinalizer(client, JUPYTER_HUBS, latest, FINALIZER, { signal });

@@ -100,7 +100,7 @@ export function issueCertificate(authority: CertifiedKey, names: Names, nowMs: n
   return { certificate, key: toPem(key) };
 }
 
-/** Returns `current` while it serves, or a new certificate. An address that is no longer used is no reason for a new one. */
+/** Returns `current` while it is still usable, or a new certificate. An address that is no longer used is no reason for a new one. */
 export function renewCertificate(
   authority: CertifiedKey,
   current: CertifiedKey | undefined,

@@ -9,7 +9,7 @@ export function isReported(wanted: ClusterNodeStatus, current: ClusterNodeStatus
 }
 
 /** Lists the differences for the log: fields by name, conditions by type. */
-export function changedParts(
+export function changedFields(
   wanted: ClusterNodeStatus,
   current: ClusterNodeStatus | undefined,
 ): readonly string[] {

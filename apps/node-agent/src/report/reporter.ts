@@ -11,7 +11,7 @@ import { describeError, type Clock, type Instant, type Logger, type Timeouts } f
 import type { AgentKube, ObservedNode } from "../kube.ts";
 import type { RoleName, Self } from "../roles/role.ts";
 import { ClockMonitor, type ClockSource } from "./clock.ts";
-import { changedParts, isReported } from "./difference.ts";
+import { changedFields, isReported } from "./difference.ts";
 import { Handshakes } from "./handshakes.ts";
 import { rejectedRoles } from "./rejection.ts";
 import { releasedCapabilities } from "./released-capabilities.ts";
@@ -51,7 +51,8 @@ const STALE_MS = 30_000;
 const REJECTED_MS = 30_000;
 
 /** What can be left out of the status. Two roles first lose only their newer fields, because the operators need the rest. */
-type Part = RoleName | "capabilities" | "capabilities.architecture" | "newer-storage" | "newer-environments";
+type StatusSection =
+  RoleName | "capabilities" | "capabilities.architecture" | "newer-storage" | "newer-environments";
 
 type ReporterKube = Pick<AgentKube, "readNode" | "applyStatus">;
 
@@ -72,7 +73,7 @@ export class Reporter {
   readonly #clock: ClockMonitor;
   readonly #handshakes = new Handshakes();
   readonly #node: Cached<ObservedNode>;
-  readonly #rejectedAt = new Map<Part, Instant>();
+  readonly #rejectedAt = new Map<StatusSection, Instant>();
   #bootstrap: BootstrapResponse | undefined;
   #mesh: { readonly status: MeshStatus; readonly at: Instant } | undefined;
   /** Whether the mesh's interface was gone, or without any peer, in the last response. */
@@ -96,7 +97,7 @@ export class Reporter {
   }
 
   /** Observes the node and updates its status. Returns the milliseconds from the start of this pass to the next poll. */
-  async round(kube: ReporterKube, signal: AbortSignal): Promise<number> {
+  async reconcile(kube: ReporterKube, signal: AbortSignal): Promise<number> {
     const { clock, pollMs } = this.#options;
     const startedAt = clock.now();
     await this.#report(kube, signal);
@@ -130,7 +131,7 @@ export class Reporter {
       for (const name of rejected) this.#reject(name);
       return this.#report(kube, signal);
     }
-    logger.info("updated the ClusterNode status", { changed: changedParts(wanted, stored.status) });
+    logger.info("updated the ClusterNode status", { changed: changedFields(wanted, stored.status) });
   }
 
   async #showReady({ status }: ObservedNode): Promise<void> {
@@ -170,9 +171,10 @@ export class Reporter {
     };
   }
 
-  #reject(part: Part): void {
-    const newer = part === "storage" || part === "environments" ? (`newer-${part}` as const) : part;
-    this.#rejectedAt.set(this.#isRejected(newer) ? part : newer, this.#options.clock.now());
+  #reject(section: StatusSection): void {
+    const newer =
+      section === "storage" || section === "environments" ? (`newer-${section}` as const) : section;
+    this.#rejectedAt.set(this.#isRejected(newer) ? section : newer, this.#options.clock.now());
   }
 
   #acceptedPartOf(capabilities: NodeCapabilities): NodeCapabilities {
@@ -193,9 +195,9 @@ export class Reporter {
       : role;
   }
 
-  #isRejected(part: Part): boolean {
+  #isRejected(section: StatusSection): boolean {
     const { clock, timeouts } = this.#options;
-    const rejectedAt = this.#rejectedAt.get(part) ?? Number.NEGATIVE_INFINITY;
+    const rejectedAt = this.#rejectedAt.get(section) ?? Number.NEGATIVE_INFINITY;
     return clock.now() - rejectedAt < timeouts.ms(REJECTED_MS);
   }
 

@@ -110,7 +110,7 @@ function conditionsOf(observed: ReportObserved, wallTimeMs: number): Condition[]
       (conditions, update) => {
         return setCondition(conditions, { ...update, observedGeneration: generation }, nowIso);
       },
-      carriedOver(own, generation),
+      retainedConditions(own, generation),
     );
 }
 
@@ -119,7 +119,7 @@ function keptConditions({ name, conditions }: RoleReport): readonly string[] {
 }
 
 /** A condition that is not evaluated again keeps its value, with the current generation. */
-function carriedOver(own: readonly Condition[], generation: number): Condition[] {
+function retainedConditions(own: readonly Condition[], generation: number): Condition[] {
   return OWN_CONDITIONS.flatMap((type) => findCondition(own, type) ?? []).map((condition) => ({
     ...condition,
     observedGeneration: generation,

@@ -36,7 +36,7 @@ async function apply(groups: readonly string[], users: Readonly<Record<string, s
   });
   const data = { [USER_ACCOUNTS_KEY]: encodeSecretJson(list) };
   secret.value = { apiVersion: "v1", kind: "Secret", metadata: { name: "accounts" }, data };
-  await role.round(new AbortController().signal);
+  await role.reconcile(new AbortController().signal);
   return { ...role.status()?.accounts, lines: sh("getent group lab docker; getent gshadow lab").split("\n") };
 }
 

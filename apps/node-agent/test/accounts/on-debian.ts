@@ -27,7 +27,7 @@ const ada = {
 
 async function apply(users: readonly DesiredAccount[]) {
   const { actions, problems } = planAccounts(await host.observe(), users);
-  for (const action of actions) await host.act(action);
+  for (const action of actions) await host.execute(action);
   await host.writeRootKeys(rootKeysOf(users));
   sh('"$INFRA/systemd/libexec/create-homes"');
   const left = planAccounts(await host.observe(), users).actions.length;

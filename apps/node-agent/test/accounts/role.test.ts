@@ -59,7 +59,7 @@ class TestNode {
     host: {
       changed: NEVER,
       observe: () => Promise.resolve({ accounts: this.accounts, groups: [] }),
-      act: (action) =>
+      execute: (action) =>
         this.#unlessFailing(action.name, () => void (this.accounts = applied(this.accounts, action))),
       changeGroup: (action) => this.#unlessFailing(action.name, () => undefined),
       writeRootKeys: () => Promise.resolve(),
@@ -89,7 +89,7 @@ class TestNode {
   /** Runs a pass, and returns the accounts that can log in. */
   async pass(): Promise<readonly string[]> {
     this.#now += 10_000;
-    await this.role.round(new AbortController().signal);
+    await this.role.reconcile(new AbortController().signal);
     return this.accounts.filter(({ isLocked }) => !isLocked).map(({ name }) => name);
   }
 
@@ -215,7 +215,7 @@ describe("accounts: role", () => {
   });
 
   it("returns a short period only while work is left or the homes are empty", async () => {
-    const period = () => node.role.round(new AbortController().signal);
+    const period = () => node.role.reconcile(new AbortController().signal);
     node.publish([]);
     expect(await period()).to.equal(undefined);
     node.publish([ada]);

@@ -50,7 +50,7 @@ describe("the environments role", () => {
   const write = (path: string, value: object) => writeFile(join(root, path), JSON.stringify(value));
 
   /** Runs each loop once, and returns the errors. */
-  async function round(desired?: object, key: string = ENVIRONMENTS_DESIRED_KEY): Promise<string> {
+  async function reconcile(desired?: object, key: string = ENVIRONMENTS_DESIRED_KEY): Promise<string> {
     source.value = desired && { data: { [key]: JSON.stringify(desired) } };
     const errors: unknown[] = [];
     for (const loop of role.loops())
@@ -60,10 +60,10 @@ describe("the environments role", () => {
 
   it("is ready without environments, once the API has responded", async () => {
     source.hasSynced = false;
-    await round();
+    await reconcile();
     expect(role.isReadyForJobs()).to.equal(false);
     source.isDenied = true;
-    await round();
+    await reconcile();
     expect(role.isReadyForJobs()).to.equal(true);
     expect(role.status()).to.deep.equal({ environments: { images: [] } });
   });
@@ -74,7 +74,7 @@ describe("the environments role", () => {
     ["Mounted", "Failed", "True", true],
   ] as const) {
     it(`${isReady ? "starts" : "blocks"} slurmd if the default is ${current} and an old version ${old}`, async () => {
-      await round(DESIRED);
+      await reconcile(DESIRED);
       expect(role.isReadyForJobs()).to.equal(false);
       await write(ENVIRONMENTS_REPORT_PATH, {
         images: [
@@ -82,15 +82,15 @@ describe("the environments role", () => {
           { id: OLD, state: old },
         ],
       });
-      await round(DESIRED);
+      await reconcile(DESIRED);
       expect([role.conditions()?.[0]?.status, role.isReadyForJobs()]).to.deep.equal([condition, isReady]);
     });
   }
 
   it("starts slurmd once an environment that cannot be mounted is being deleted", async () => {
-    await round(DESIRED);
+    await reconcile(DESIRED);
     await write(ENVIRONMENTS_REPORT_PATH, { images: [CURRENT, OLD].map((id) => ({ id, state: "Failed" })) });
-    await round({
+    await reconcile({
       ...DESIRED,
       environments: DESIRED.environments.map((one) => ({ ...one, deleting: true })),
     });
@@ -98,9 +98,9 @@ describe("the environments role", () => {
   });
 
   it("keeps its copy when the ConfigMap is missing or from a newer version", async () => {
-    await round(DESIRED);
-    await round();
-    expect(await round({ version: 2 })).to.contain("keeping the local copy");
+    await reconcile(DESIRED);
+    await reconcile();
+    expect(await reconcile({ version: 2 })).to.contain("keeping the local copy");
     expect(await readFile(join(root, ENVIRONMENTS_DESIRED_PATH), "utf8")).to.contain(CURRENT);
   });
 
@@ -108,12 +108,12 @@ describe("the environments role", () => {
     const { arch } = process;
     Object.defineProperty(process, "arch", { value: "arm64" });
     try {
-      expect(await round(DESIRED)).to.equal("");
+      expect(await reconcile(DESIRED)).to.equal("");
       expect([existsSync(join(root, ENVIRONMENTS_DESIRED_PATH)), role.isReadyForJobs()]).to.deep.equal([
         false,
         true,
       ]);
-      await round(DESIRED, "arm64.desired.json");
+      await reconcile(DESIRED, "arm64.desired.json");
       expect(await readFile(join(root, ENVIRONMENTS_DESIRED_PATH), "utf8")).to.contain(CURRENT);
     } finally {
       Object.defineProperty(process, "arch", { value: arch });
@@ -122,18 +122,18 @@ describe("the environments role", () => {
 
   it("wakes the agent once for each change, even if the disk cannot be written", async () => {
     await write("var", {});
-    expect(await round(DESIRED)).to.contain("ENOTDIR");
+    expect(await reconcile(DESIRED)).to.contain("ENOTDIR");
     await rm(join(root, WAKE_PATH));
-    await round(DESIRED);
+    await reconcile(DESIRED);
     expect(existsSync(join(root, WAKE_PATH))).to.equal(false);
   });
 
   it("reports a build only while it is assigned to this node", async () => {
-    await round(DESIRED);
+    await reconcile(DESIRED);
     await write(BUILD_REPORT_PATH, { id: BUILD.id, state: "Running" });
-    await round(DESIRED);
+    await reconcile(DESIRED);
     expect(role.status()?.environments?.build?.state).to.equal("Running");
-    await round({ ...DESIRED, builds: [{ ...BUILD, node: "n-b" }] });
+    await reconcile({ ...DESIRED, builds: [{ ...BUILD, node: "n-b" }] });
     expect(role.status()?.environments?.build).to.equal(undefined);
   });
 });

@@ -12,13 +12,13 @@ describe("slurm: the job completion log", () => {
       name: "is rotated when it is large",
       names: ["completions", "job_state"],
       bytes: LARGE,
-      expected: { aside: "completions.00000001", remove: [] },
+      expected: { rotateTo: "completions.00000001", remove: [] },
     },
     {
       name: "gets the next number, and the oldest parts are deleted",
       names: [...parts(33).slice(1), "completions"],
       bytes: LARGE,
-      expected: { aside: "completions.00000034", remove: ["completions.00000002"] },
+      expected: { rotateTo: "completions.00000034", remove: ["completions.00000002"] },
     },
   ])
     it(name, () => expect(planCompletions(names, bytes)).to.deep.equal(expected));

@@ -18,7 +18,7 @@ const RELEASE: DesiredController = { ...DESIRED, lease: lease({ isReleaseWanted:
 const NONE: ControllerObserved = { unit: "inactive", state: replicaState("follows") };
 const HAS_KEY = { tokenKeyDigest: tokenKeyDigest(TOKEN_KEY) };
 const { hash, files } = CONFIG;
-const REFUSED = { refused: { hash, message: "no such plugin" } };
+const REJECTED = { refused: { hash, message: "no such plugin" } };
 const OLD = { ran: { hash: "old", files } };
 const READY: ControllerObserved = {
   unit: "inactive",
@@ -81,7 +81,7 @@ describe("slurm: the controller node", () => {
     },
     {
       name: "does not start without a configuration",
-      observed: { unit: "inactive", ...HAS_KEY, configRecord: REFUSED, state: replicaState("leads") },
+      observed: { unit: "inactive", ...HAS_KEY, configRecord: REJECTED, state: replicaState("leads") },
       desired: DESIRED,
       expected: [],
     },
@@ -153,7 +153,7 @@ describe("slurm: the controller's configuration", () => {
     },
     {
       name: "does not retry a rejected one",
-      observed: { ...RUNS, configHash: "old", configRecord: { ...OLD, ...REFUSED } },
+      observed: { ...RUNS, configHash: "old", configRecord: { ...OLD, ...REJECTED } },
       desired: DESIRED,
       expected: [],
     },
@@ -165,7 +165,7 @@ describe("slurm: the controller's configuration", () => {
     },
     {
       name: "does not retry a rejected one at a start",
-      observed: { ...READY, configHash: "old", configRecord: { ...OLD, ...REFUSED } },
+      observed: { ...READY, configHash: "old", configRecord: { ...OLD, ...REJECTED } },
       desired: DESIRED,
       expected: ["start-controller"],
     },
@@ -187,7 +187,7 @@ describe("slurm: the controller's configuration", () => {
         ...RUNS,
         configHash: UNKNOWN,
         isConfigTorn: true,
-        configRecord: { ...OLD, ...REFUSED },
+        configRecord: { ...OLD, ...REJECTED },
       },
       desired: DESIRED,
       expected: ["restore-config"],
@@ -213,13 +213,13 @@ describe("slurm: the result of a reload of slurmctld", () => {
   for (const { name, hasResponded, now, expected } of [
     { name: "succeeds if confirmed", hasResponded: true, now: fencer(), expected: "taken" },
     { name: "is unknown after a timeout", hasResponded: false, now: fencer() },
-    { name: "is a rejection after an exit", hasResponded: false, now: exited(1), expected: "refused" },
-    { name: "is a rejection after a crash", hasResponded: true, now: exited(0, 11), expected: "refused" },
+    { name: "is a rejection after an exit", hasResponded: false, now: exited(1), expected: "rejected" },
+    { name: "is a rejection after a crash", hasResponded: true, now: exited(0, 11), expected: "rejected" },
     {
       name: "is a rejection after a restart",
       hasResponded: false,
       now: { ...exited(1), pid: 78 },
-      expected: "refused",
+      expected: "rejected",
     },
     { name: "is unknown after fencing", hasResponded: false, now: exited(0, 9) },
     { name: "is unknown after a stop", hasResponded: false, now: undefined },

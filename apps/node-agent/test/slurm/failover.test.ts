@@ -125,7 +125,7 @@ describe("slurm: the controller's state over loopback TLS", function () {
   it("changes no file at a restart of node-agent, and replicates what was written meanwhile", async () => {
     await using cluster = await running();
     const a = cluster.of(A);
-    const before = { slurmctld: a.slurmctld, inode: statSync(a.directory).ino, acts: a.actions.length };
+    const before = { slurmctld: a.slurmctld, inode: statSync(a.directory).ino, actions: a.actions.length };
     await a.stopAgent();
     a.slurmctld?.submit(4);
     a.startAgent();
@@ -134,7 +134,7 @@ describe("slurm: the controller's state over loopback TLS", function () {
       return state?.kind === "open" && state.status.role.kind === "leader";
     });
     await cluster.saved(A);
-    const after = { slurmctld: a.slurmctld, inode: statSync(a.directory).ino, acts: a.actions.length };
+    const after = { slurmctld: a.slurmctld, inode: statSync(a.directory).ino, actions: a.actions.length };
     expect(after).to.deep.equal(before);
     await a.powerOff();
     cluster.elect(B);

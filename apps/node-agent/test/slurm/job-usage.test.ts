@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LOAN_SCRIPT, parseUnfinishedJobIds, SlurmAnswerError } from "@cluster-os/slurm";
+import { LOAN_SCRIPT, parseUnfinishedJobIds, SlurmOutputError } from "@cluster-os/slurm";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { JobUsageReader } from "../../src/roles/slurm/drivers/job-usage.ts";
@@ -28,7 +28,7 @@ describe("the environments that jobs use", () => {
     expect(
       parseUnfinishedJobIds("ARRAY_JOB_ID|STATE\n12|RUNNING\n12|PENDING\n3|COMPLETED\n7|SPECIAL_EXIT\n"),
     ).to.deep.equal([7, 12]);
-    expect(() => parseUnfinishedJobIds("")).to.throw(SlurmAnswerError);
+    expect(() => parseUnfinishedJobIds("")).to.throw(SlurmOutputError);
   });
 
   it("are found in variables and scripts, until the jobs end", async () => {

@@ -95,9 +95,9 @@ describe("slurm: keys of auth/slurm", () => {
   }
 
   it("never signs with a key that another node rejects, in any order of reloads", () => {
-    const rounds = fc.array(fc.nat({ max: 3 }), { minLength: 40, maxLength: 120 });
+    const orders = fc.array(fc.nat({ max: 3 }), { minLength: 40, maxLength: 120 });
     fc.assert(
-      fc.property(rounds, (order) => {
+      fc.property(orders, (order) => {
         expect(rotate(order)).to.equal("accepted");
       }),
     );

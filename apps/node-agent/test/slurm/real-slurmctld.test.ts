@@ -16,6 +16,6 @@ describe("slurm: a slurmctld that misses requests", function () {
   });
 
   it("reopens the job completion log after a repeated signal", () => {
-    expect(seen).to.deep.include({ aside: ["completions.00000001"], isNew: true });
+    expect(seen).to.deep.include({ rotated: ["completions.00000001"], isNew: true });
   });
 });

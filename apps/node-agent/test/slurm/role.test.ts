@@ -87,7 +87,7 @@ class World implements SlurmDriver, SlurmKube {
   async renewController({ leaseSeconds }: Renewal): Promise<void> {
     if (this.renewal === "fails") throw new Error("another writer changed the Lease");
     this.now += this.renewal;
-    this.actions.push(leaseSeconds === "given back" ? "release lease" : "renew");
+    this.actions.push(leaseSeconds === "release" ? "release lease" : "renew");
     this.leaseDuration = leaseSeconds;
   }
   async observe() {
@@ -96,7 +96,7 @@ class World implements SlurmDriver, SlurmKube {
   hasNoFilter = false;
   /** The action that fails on this node. */
   broken: SlurmAction["kind"] | undefined;
-  async act(action: SlurmAction): Promise<void> {
+  async execute(action: SlurmAction): Promise<void> {
     if (action.kind === this.broken) throw new Error(`no ${action.kind} here`);
     this.actions.push(action.kind);
     if (action.kind === "write-environment") this.observed = { ...this.observed, environment: action.text };
@@ -145,7 +145,7 @@ class World implements SlurmDriver, SlurmKube {
       drains: [],
     };
   }
-  round = async () => {
+  reconcile = async () => {
     await this.role.reconcile(new AbortController().signal);
     await this.role.updateStatus(new AbortController().signal);
   };
@@ -201,14 +201,14 @@ describe("slurm: the role", () => {
     const world = new World();
     world.copy = replicaState("leads", { heldUntil: 106_000 });
     world.controller = RUNS;
-    await world.round();
+    await world.reconcile();
     world.api = apiObjects({ lease: lease({ holder: OTHER.name, epoch: 4 }) });
     world.now += 500;
-    await world.round();
+    await world.reconcile();
     expect(world.actions.at(-1)).to.equal("stop-controller");
     world.controller = { ...RUNS, unit: "inactive", fencer: undefined };
     world.now += 500;
-    await world.round();
+    await world.reconcile();
     expect(world.actions.slice(-2)).to.deep.equal(["save", "release"]);
   });
 
@@ -276,7 +276,7 @@ describe("slurm: the role", () => {
   it("does nothing before the watches have synced", async () => {
     const world = new World();
     world.api = undefined;
-    await world.round();
+    await world.reconcile();
     await world.renew();
     expect(world.actions).to.deep.equal([]);
     expect(world.role.report()).to.equal(undefined);
@@ -287,7 +287,7 @@ describe("slurm: the role", () => {
     world.api = { ...apiObjects(), config: undefined };
     world.observed = { ...BARE, units: RUNNING };
     world.controller = RUNS;
-    await world.round();
+    await world.reconcile();
     await world.renew();
     expect(world.actions).to.deep.equal([]);
   });
@@ -296,14 +296,14 @@ describe("slurm: the role", () => {
     const world = new World();
     world.api = { ...apiObjects(), areLoginsPending: true };
     world.controller = RUNS;
-    await world.round();
+    await world.reconcile();
     await world.renew();
     expect(world.actions).to.deep.equal(["renew", "extend 3 107500"]);
   });
 
   it("sets up a new node and reports it", async () => {
     const world = new World();
-    await world.round();
+    await world.reconcile();
     expect(world.actions).to.include.members([
       "use-key",
       "write-hosts",
@@ -313,7 +313,7 @@ describe("slurm: the role", () => {
     ]);
     world.controller = RUNS;
     world.now += 5000;
-    await world.round();
+    await world.reconcile();
     expect(world.role.report()).to.deep.include({
       slurmd: { state: "Running" },
       view: { states: ["IDLE"] },
@@ -345,9 +345,9 @@ describe("slurm: the role", () => {
 
     it("pauses new connections until munge has the key", async () => {
       const world = rotating("munge");
-      await world.round();
+      await world.reconcile();
       expect(keyActions(world)).to.deep.equal([]);
-      await world.round();
+      await world.reconcile();
       expect(keyActions(world)).to.deep.equal(["pause 10.86.0.0/16", "use-key", "restart-unit", "resume"]);
     });
 
@@ -360,19 +360,19 @@ describe("slurm: the role", () => {
     it("switches the key on a node that cannot pause connections", async () => {
       const world = rotating("munge");
       world.hasNoFilter = true;
-      await world.round();
+      await world.reconcile();
       world.now += SWITCH_MS - 10;
-      await world.round();
+      await world.reconcile();
       world.now += 20;
-      await world.round();
+      await world.reconcile();
       expect(keyActions(world)).to.deep.equal(["use-key", "restart-unit"]);
     });
 
     it("pauses nothing with auth/slurm, which accepts both keys", async () => {
       const world = rotating("slurm");
-      await world.round();
+      await world.reconcile();
       world.now += SWITCH_MS - 10;
-      await world.round();
+      await world.reconcile();
       expect(keyActions(world)).to.deep.equal([]);
     });
   });
@@ -386,10 +386,10 @@ describe("slurm: the role", () => {
       world.observed = { ...world.observed, units: RUNNING };
       world.view = async () => (world.now >= respondsAt ? { states: ["IDLE"] } : "no-response");
       for (; world.now < reportedAt; world.now += 3000) {
-        await world.round();
+        await world.reconcile();
         expect(world.role.report()).to.equal(undefined);
       }
-      await world.round();
+      await world.reconcile();
       expect(world.role.report()?.slurmd?.state).to.equal("Running");
     }
   });
@@ -398,18 +398,18 @@ describe("slurm: the role", () => {
     const world = new World();
     world.observed = { ...world.observed, units: RUNNING };
     world.view = async () => "unknown";
-    const rounds = async (untilMs: number) => {
-      for (; world.now < untilMs; world.now += 3000) await world.round();
+    const runPasses = async (untilMs: number) => {
+      for (; world.now < untilMs; world.now += 3000) await world.reconcile();
     };
-    await rounds(3000);
+    await runPasses(3000);
     const before = world.slurmdRestarts;
-    await rounds(20_000);
+    await runPasses(20_000);
     expect(world.slurmdRestarts).to.equal(before);
-    await rounds(30_000);
+    await runPasses(30_000);
     expect(world.slurmdRestarts).to.equal(before + 1);
     expect(world.role.report()?.view?.states).to.deep.equal(["UNKNOWN"]);
     world.view = async () => ({ states: ["IDLE"] });
-    await rounds(90_000);
+    await runPasses(90_000);
     expect(world.slurmdRestarts).to.equal(before + 1);
     expect(world.role.report()?.view?.states).to.deep.equal(["IDLE"]);
   });
@@ -420,7 +420,7 @@ describe("slurm: the role", () => {
     const restartsWhile = async (states: string[]): Promise<number> => {
       world.view = async () => ({ states });
       const [before, until] = [world.slurmdRestarts, world.now + 45_000];
-      for (; world.now < until; world.now += 3000) await world.round();
+      for (; world.now < until; world.now += 3000) await world.reconcile();
       return world.slurmdRestarts - before;
     };
     await restartsWhile(["IDLE"]);
@@ -436,14 +436,14 @@ describe("slurm: the role", () => {
     const world = new World();
     world.observed = { ...world.observed, units: RUNNING };
     world.view = async () => ({ states: ["ALLOCATED"] });
-    const rounds = async (forMs: number) => {
-      for (const until = world.now + forMs; world.now < until; world.now += 3000) await world.round();
+    const runPasses = async (forMs: number) => {
+      for (const until = world.now + forMs; world.now < until; world.now += 3000) await world.reconcile();
     };
-    await rounds(60_000);
+    await runPasses(60_000);
     const restarts = world.slurmdRestarts;
     expect(world.actions).not.to.include("reload-unit");
     world.api = apiObjects({ lease: lease({ epoch: 4, holder: OTHER.name }) });
-    await rounds(120_000);
+    await runPasses(120_000);
     expect(world.actions.filter((action) => action === "reload-unit")).to.have.length(1);
     expect(world.slurmdRestarts).to.equal(restarts);
   });
@@ -453,14 +453,14 @@ describe("slurm: the role", () => {
     world.observed = { ...world.observed, units: RUNNING };
     world.view = async () => "unknown";
     const before = world.slurmdRestarts;
-    for (; world.now < 3_600_000; world.now += 3000) await world.round();
+    for (; world.now < 3_600_000; world.now += 3000) await world.reconcile();
     expect(world.slurmdRestarts - before).to.be.within(6, 12);
   });
 
   it("starts slurmd without the redirect, and reports the failure", async () => {
     const world = new World();
     world.broken = "write-redirect";
-    await world.round();
+    await world.reconcile();
     expect(world.observed.units["slurmd.service"]).to.equal("active");
     expect(world.role.report()?.slurmd?.message ?? "").to.include("no write-redirect here");
   });
@@ -468,13 +468,13 @@ describe("slurm: the role", () => {
   it("starts slurmd as soon as the accounts exist, and not before", async () => {
     const world = new World();
     world.waitingFor = ["accounts"];
-    await world.round();
+    await world.reconcile();
     expect(world.observed.units["slurmd.service"]).to.not.equal("active");
     expect(world.role.report()?.slurmd?.message).to.equal(
       "slurmd waits for the node's accounts to be set up",
     );
     world.waitingFor = [];
-    await world.round();
+    await world.reconcile();
     expect(world.observed.units["slurmd.service"]).to.equal("active");
   });
 
@@ -482,7 +482,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.observed = { ...world.observed, units: RUNNING };
     world.waitingFor = ["accounts"];
-    await world.round();
+    await world.reconcile();
     expect(world.actions).to.not.include("stop-unit");
     expect(world.role.report()?.slurmd).to.deep.equal({ state: "Running" });
   });
@@ -490,7 +490,7 @@ describe("slurm: the role", () => {
   it("skips the actions that depend on a failed one", async () => {
     const world = new World();
     world.broken = "write-environment";
-    await world.round();
+    await world.reconcile();
     expect(world.actions).not.to.include("start-unit");
   });
 
@@ -498,7 +498,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.observed = { ...world.observed, units: RUNNING };
     world.view = async () => "no-response";
-    for (; world.now < 90_000; world.now += 3000) await world.round();
+    for (; world.now < 90_000; world.now += 3000) await world.reconcile();
     // The one restart is for the new environment file.
     expect(world.slurmdRestarts).to.equal(1);
   });
@@ -507,7 +507,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.observed = { ...world.observed, units: RUNNING };
     const viewAfter = async (ms: number) => {
-      for (const until = world.now + ms; world.now < until; world.now += 3000) await world.round();
+      for (const until = world.now + ms; world.now < until; world.now += 3000) await world.reconcile();
       return world.role.report()?.view;
     };
     world.view = async () => ({ states: ["IDLE"] });
@@ -526,7 +526,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.rejection = "scontrol: fatal: Unable to process configuration file";
     world.controller = { ...RUNS, configHash: "before" };
-    for (let times = 0; times < 6; times += 1, world.now += 5000) await world.round();
+    for (let times = 0; times < 6; times += 1, world.now += 5000) await world.reconcile();
     expect(world.actions.filter((action) => action === "apply-config")).to.have.length(1);
     expect(world.role.report()?.configRefused).to.deep.equal({ hash: CONFIG.hash, message: world.rejection });
     expect(world.role.report()?.configHash).to.equal("before");
@@ -536,17 +536,17 @@ describe("slurm: the role", () => {
     const world = new World();
     world.api = apiObjects({ lease: lease({ isReleaseWanted: true }) });
     world.controller = RUNS;
-    await world.round();
+    await world.reconcile();
     expect(world.actions).to.include("stop-controller").and.not.include("release lease");
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     world.isCutOff = true;
     world.now += 5000;
-    await world.round();
+    await world.reconcile();
     expect(world.actions).not.to.include("release lease");
     expect(world.role.report()?.slurmd?.message).to.include("no majority");
     world.isCutOff = false;
     world.now += 5000;
-    await world.round();
+    await world.reconcile();
     expect(world.actions.slice(-3)).to.deep.equal(["save", "release", "release lease"]);
   });
 
@@ -554,19 +554,19 @@ describe("slurm: the role", () => {
     const world = new World();
     world.controller = { unit: "inactive", configHash: CONFIG.hash };
     world.copy = replicaState("follows");
-    await world.round();
+    await world.reconcile();
     expect(world.actions).to.include("lead 3").and.not.include("start-controller");
     world.copy = replicaState("takes-over");
     world.now += 500;
-    await world.round();
+    await world.reconcile();
     expect(world.role.report()?.slurmd?.message).to.equal(undefined);
     world.now += 3000;
-    await world.round();
+    await world.reconcile();
     expect(world.role.report()?.slurmd?.message).to.include("waiting for a majority");
     expect(world.actions).not.to.include("start-controller");
     world.copy = replicaState("leads");
     world.now += 500;
-    await world.round();
+    await world.reconcile();
     expect(world.actions.at(-1)).to.equal("start-controller");
   });
 
@@ -704,7 +704,7 @@ describe("slurm: the role", () => {
         }
         return counts;
       };
-      await world.round();
+      await world.reconcile();
       await run(60_000);
       return { world, cluster, run };
     }
@@ -767,9 +767,9 @@ describe("slurm: the role", () => {
     it(`reports the generation of slurmctld's token key: ${name}`, async () => {
       const world = new World();
       world.controller = controller;
-      await world.round();
+      await world.reconcile();
       world.now += 20_000;
-      await world.round();
+      await world.reconcile();
       const report = world.role.report()?.controller;
       expect(report).to.include({ running: controller.fencer !== undefined });
       expect(report?.tokenKeyGeneration).to.equal(generation);
@@ -781,12 +781,12 @@ describe("slurm: the role", () => {
     world.observed = { ...BARE, units: RUNNING };
     world.controller = RUNS;
     world.copy = replicaState("leads", { acknowledged });
-    await world.round();
+    await world.reconcile();
     expect(world.role.report()?.controller).to.include({ running: true, replicatedSequence: 41 });
 
     world.copy = replicaState("leads", { acknowledged, isStalled: true, trouble: "the disk is full" });
     world.now += 5000;
-    await world.round();
+    await world.reconcile();
     expect(world.role.report()?.controller)
       .to.include({ running: true })
       .and.not.have.property("replicatedSequence");
@@ -797,7 +797,7 @@ describe("slurm: the role", () => {
     const world = new World();
     world.api = apiObjects({ lease: lease({ holder: OTHER.name }) });
     world.copy = replicaState("follows");
-    await world.round();
+    await world.reconcile();
     expect(world.role.report()?.controller).to.deep.equal({
       epoch: 2,
       running: false,

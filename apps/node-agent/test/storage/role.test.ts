@@ -63,7 +63,7 @@ describe("the storage role", () => {
 
   afterEach(() => rm(root, { recursive: true }));
 
-  async function round(): Promise<void> {
+  async function reconcile(): Promise<void> {
     for (const loop of role.loops()) await loop.round(new AbortController().signal);
   }
 
@@ -78,12 +78,12 @@ describe("the storage role", () => {
       metadata: { name: "storage-node-n-a" },
       data: storageSecretData(spec),
     });
-    return round();
+    return reconcile();
   }
 
   async function recovery() {
     objects.set("storage-recovery-n-a", { metadata: { name: "storage-recovery-n-a" } });
-    await round();
+    await reconcile();
     return readStorageSecret(objects.get("storage-recovery-n-a"), StorageRecovery);
   }
 
@@ -94,7 +94,7 @@ describe("the storage role", () => {
     objects.set("storage-directories", { data: { "directories.json": '{"version":1}' } });
     await offer(SPEC);
     objects.clear();
-    await round();
+    await reconcile();
     expect([await stored(), await stored(DIRECTORIES_FILE)]).to.deep.equal([SPEC, { version: 1 }]);
     expect((await stat(join(root, STORAGE_DESIRED_PATH))).mode & 0o777).to.equal(0o600);
   });
@@ -126,10 +126,10 @@ describe("the storage role", () => {
 
   it("reports no status before storage-agent's first report, but knows that /home is missing", async () => {
     await put(SHARED_HOME_FILE, "");
-    await round();
+    await reconcile();
     expect([role.status(), role.conditions()?.[0]?.reason]).to.deep.equal([undefined, "MountFailed"]);
     now += 61_000;
-    await round();
+    await reconcile();
     expect(role.status()?.storage?.stale).to.equal(true);
   });
 
@@ -139,22 +139,22 @@ describe("the storage role", () => {
     await offer(SPEC);
     expect(role.status()?.storage).to.deep.equal({ ...report, desired: { fsid, revision: 5 } });
     now += 61_000;
-    await round();
+    await reconcile();
     expect(role.status()?.storage).to.include({ stale: true, fsid }).and.not.have.property("directories");
     expect(role.conditions()?.[0]?.status).to.equal("Unknown");
     await put(STORAGE_REPORT_PATH, report);
-    await round();
+    await reconcile();
     expect(role.conditions()?.[0]?.status).to.equal("True");
   });
 
   it("schedules a pass for the moment at which the report becomes stale", async () => {
     await put(STORAGE_REPORT_PATH, MOUNTED);
-    await round();
+    await reconcile();
     now += 45_000;
     const loop = role.loops().find(({ name }) => name === "storage-report");
     now += (await loop?.round(new AbortController().signal)) ?? 0;
     expect([now, role.status()?.storage?.stale]).to.deep.equal([60_001, undefined]);
-    await round();
+    await reconcile();
     expect(role.status()?.storage?.stale).to.equal(true);
   });
 

@@ -28,13 +28,13 @@ export class AddedDisks {
     for (const osd of (await this.#list()).values()) await osd.stop();
   }
 
-  async round(): Promise<number> {
+  async reconcile(): Promise<number> {
     let pauseMs: number = RESYNC_MS;
     const errors: string[] = [];
     for (const [uuid, osd] of await this.#list()) {
       try {
         const disk = await readAddedDisk(this.#node.roots, uuid);
-        if (disk !== undefined) pauseMs = Math.min(pauseMs, await osd.round(disk));
+        if (disk !== undefined) pauseMs = Math.min(pauseMs, await osd.reconcile(disk));
       } catch (error) {
         errors.push(describeError(error));
       }

@@ -41,7 +41,7 @@ export class DiskOsd {
     this.#downSince = undefined;
   }
 
-  async round(disk: AddedDisk): Promise<number> {
+  async reconcile(disk: AddedDisk): Promise<number> {
     const record = await readOsdRecord(this.#layout);
     if (record?.phase === "Ready") return this.#run(disk, record);
     if (record !== undefined) {

@@ -69,7 +69,7 @@ export class Leader {
     return this.#isLeader() ? this.#rejection : undefined;
   }
 
-  async round(): Promise<number> {
+  async reconcile(): Promise<number> {
     if (!this.#isLeader()) {
       this.#last = undefined;
       this.disconnect();
@@ -80,7 +80,7 @@ export class Leader {
     // A connection that has had a timeout or an error may never recover.
     let hasTimedOut = false;
     try {
-      const pauseMs = await this.#reconcile(async (command) => {
+      const pauseMs = await this.#sync(async (command) => {
         const response = await send(command);
         hasTimedOut ||= response.code === ETIMEDOUT;
         return response;
@@ -100,7 +100,7 @@ export class Leader {
   }
 
   /** Resolves to the pause before the next pass, unscaled. */
-  async #reconcile(send: CephSend): Promise<number> {
+  async #sync(send: CephSend): Promise<number> {
     const ceph = await takeSnapshot(send, this.#last?.ceph);
     const { clock, timeouts } = this.#node;
     const desired = this.#node.desired();

@@ -109,16 +109,16 @@ export async function issueKeys(node: CephNode): Promise<void> {
 export async function archiveStore(node: CephNode, suffix: string = "removed"): Promise<void> {
   const { layout, roots } = node;
   const { admin, quota } = monitorEntities(node.desired().node.name);
-  const aside = `${layout.data("mon")}.${suffix}`;
+  const archive = `${layout.data("mon")}.${suffix}`;
   const keyrings = [MONITOR_ENTITY, admin, quota].map(({ name }) => layout.keyring(name));
   for (const path of [
-    aside,
+    archive,
     layout.data("mgr"),
     layout.data("mds"),
     `${roots.state}/monitor.key`,
     ...keyrings,
   ])
     await rm(path, { recursive: true, force: true });
-  await rename(layout.data("mon"), aside);
-  await rm(`${aside}/keyring`, { force: true });
+  await rename(layout.data("mon"), archive);
+  await rm(`${archive}/keyring`, { force: true });
 }

@@ -68,7 +68,7 @@ export class Monitor {
     for (const daemon of Object.values(this.#daemons)) await daemon.stop();
   }
 
-  async round(): Promise<number> {
+  async reconcile(): Promise<number> {
     const { layout, host, timeouts } = this.#node;
     if (!(await exists(layout.data("mon")))) {
       const { monitors, node: self, monitorKey } = this.#node.desired();

@@ -39,7 +39,7 @@ export class Osd {
     this.#nextPurgeCheck = undefined;
   }
 
-  async round(): Promise<number> {
+  async reconcile(): Promise<number> {
     const { layout } = this.#node;
     const record = await readOsdRecord(layout);
     if (record?.phase === "Ready") return this.#run(record);

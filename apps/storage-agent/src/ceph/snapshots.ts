@@ -29,7 +29,7 @@ export class Snapshots {
     return JSON.stringify([snapshots, report.nearFull, report.full]);
   }
 
-  async round(): Promise<number> {
+  async reconcile(): Promise<number> {
     const { clock, logger, timeouts } = this.#node;
     const [space, inputs] = [this.#report(), this.inputs()];
     if (space === undefined || inputs === undefined) return RESYNC_MS;

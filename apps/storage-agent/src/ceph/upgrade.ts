@@ -1,4 +1,4 @@
-import type { CephProgramsStatus, OutdatedDaemon } from "@cluster-os/api";
+import type { CephBinariesStatus, OutdatedDaemon } from "@cluster-os/api";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import { CephStatus, FsDump, MonDump, OsdDump, restartObstacle } from "@cluster-os/storage";
 import { z } from "zod";
@@ -6,7 +6,7 @@ import { CephConnectError } from "../host.ts";
 import { controlUnit } from "./daemon.ts";
 import { diskLayout } from "./disk-store.ts";
 import { clientLogin, IDLE_MS, withCeph, type CephNode } from "./node.ts";
-import { ProgramReader, type Programs } from "./programs.ts";
+import { BinaryReader, type Binaries } from "./binaries.ts";
 import { query } from "./queries.ts";
 
 /** Longer than Ceph's status lags behind the restart of a daemon. */
@@ -19,8 +19,8 @@ const Metadata = z.array(z.object({ name: z.string() }));
 /** Reports this node's outdated daemons, and restarts the one that has the operator's restart slot. */
 export class Upgrade {
   readonly #node: CephNode;
-  readonly #reader: ProgramReader;
-  #programs: Programs | undefined;
+  readonly #reader: BinaryReader;
+  #binaries: Binaries | undefined;
   /** The unit that has the restart slot, and since when Ceph could do without it. */
   #ready: { readonly unit: string; readonly since: number } | undefined;
   #restarted: { readonly daemon: OutdatedDaemon; readonly at: number } | undefined;
@@ -28,26 +28,26 @@ export class Upgrade {
 
   constructor(node: CephNode) {
     this.#node = node;
-    this.#reader = new ProgramReader(node);
+    this.#reader = new BinaryReader(node);
   }
 
-  status(): CephProgramsStatus | undefined {
+  status(): CephBinariesStatus | undefined {
     const { type, unit } = this.#restarted?.daemon ?? {};
     return (
-      this.#programs && {
-        ...this.#programs,
+      this.#binaries && {
+        ...this.#binaries,
         ...(type && unit !== undefined && { restarted: { type, unit, overdue: this.#isOverdue() } }),
         ...(this.#obstacle !== undefined && { waitingFor: this.#obstacle }),
       }
     );
   }
 
-  async round(): Promise<number> {
+  async reconcile(): Promise<number> {
     const { clock, timeouts } = this.#node;
     // A pass that fails starts the wait again.
     const ready = this.#ready;
     this.#ready = undefined;
-    this.#programs = await this.#reader.read();
+    this.#binaries = await this.#reader.read();
     if (this.#restarted !== undefined) await this.#checkReturn(this.#restarted.daemon);
     if (this.#restarted !== undefined) return timeouts.ms(this.#isOverdue() ? CHECK_MS : IDLE_MS);
 
@@ -68,8 +68,8 @@ export class Upgrade {
 
   #due(): OutdatedDaemon | undefined {
     const { restart } = this.#node.desired();
-    if (restart === undefined || restart.installed !== this.#programs?.installed) return undefined;
-    return this.#programs.outdated.find(({ unit }) => unit === restart.unit);
+    if (restart === undefined || restart.installed !== this.#binaries?.installed) return undefined;
+    return this.#binaries.outdated.find(({ unit }) => unit === restart.unit);
   }
 
   async #restart(daemon: OutdatedDaemon): Promise<void> {

@@ -4,7 +4,7 @@ import { fileChanged } from "@cluster-os/host";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
-import type { StorageContext, StoragePart } from "../context.ts";
+import type { StorageContext, StorageComponent } from "../context.ts";
 import { describeDirectories, planDirectories } from "./plan.ts";
 import { applyAction, createLayout, hasUserFiles, readEntries, type TreeOptions } from "./tree.ts";
 
@@ -21,7 +21,7 @@ const NO_DIRECTORIES: DirectoriesSpec = { version: 1, homes: [], volumes: [], re
 export function openDirectories(
   context: StorageContext,
   { specFile = DIRECTORIES_FILE, skeleton = "/etc/skel", attributePrefix = "ceph." }: DirectoriesOptions = {},
-): StoragePart<DirectoriesStatus> {
+): StorageComponent<DirectoriesStatus> {
   const { clock, logger, probe } = context;
   let status: DirectoriesStatus | undefined;
   let last: { readonly text: string | undefined; readonly nextAt: number } | undefined;
@@ -29,7 +29,7 @@ export function openDirectories(
   let layout: { readonly mountId: string | undefined } | undefined;
 
   /** Returns whether every action succeeded. */
-  async function reconcile(tree: TreeOptions, text: string | undefined): Promise<boolean> {
+  async function reconcileTree(tree: TreeOptions, text: string | undefined): Promise<boolean> {
     const mountId = context.mount().id;
     if (layout === undefined || layout.mountId !== mountId) await createLayout(tree);
     layout = { mountId };
@@ -64,7 +64,7 @@ export function openDirectories(
   return {
     triggers: [context.changed, fileChanged(specFile)],
     status: () => status,
-    async round(signal) {
+    async reconcile(signal) {
       const root = context.adminRoot();
       const nodeName = context.nodeName();
       if (root === undefined || nodeName === undefined) {
@@ -77,7 +77,7 @@ export function openDirectories(
       const timeouts = context.timeouts();
       let isDone = false;
       try {
-        isDone = await reconcile(
+        isDone = await reconcileTree(
           { root, skeleton, attributePrefix, nodeName, probe, timeouts, signal },
           text,
         );

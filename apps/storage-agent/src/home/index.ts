@@ -7,7 +7,7 @@ import type { Trigger } from "@cluster-os/reconcile";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import { describeError } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
-import type { StorageContext, StoragePart } from "../context.ts";
+import type { StorageContext, StorageComponent } from "../context.ts";
 import { bind, bindsOf, cover, isCovered, unbind } from "./binds.ts";
 import { readManagedAccounts } from "./local.ts";
 import { coverAt, readMounts, topMount } from "./mount-table.ts";
@@ -19,11 +19,14 @@ import { returnToLocal, switchToShared } from "./switch.ts";
 const LIST_EVERY_MS = 30_000;
 const SHORTEST_PAUSE_MS = 1_000;
 
-export function openHome(context: StorageContext, paths: HomePaths = homePaths()): StoragePart<HomeStatus> {
+export function openHome(
+  context: StorageContext,
+  paths: HomePaths = homePaths(),
+): StorageComponent<HomeStatus> {
   return new Home(context, paths);
 }
 
-class Home implements StoragePart<HomeStatus> {
+class Home implements StorageComponent<HomeStatus> {
   readonly triggers: readonly Trigger[];
   readonly #context: StorageContext;
   readonly #paths: HomePaths;
@@ -54,12 +57,12 @@ class Home implements StoragePart<HomeStatus> {
     return { ...this.#status, remountedAt: this.#remountedAt };
   }
 
-  async round(stop: AbortSignal): Promise<number> {
+  async reconcile(stop: AbortSignal): Promise<number> {
     const work = (this.#work = new AbortController());
     const abort = (): void => work.abort();
     stop.addEventListener("abort", abort);
     try {
-      await this.#reconcile(work.signal);
+      await this.#sync(work.signal);
       return this.#pauseMs();
     } catch (error) {
       const state = existsSync(this.#paths.marker) ? "Unmounted" : "Waiting";
@@ -95,7 +98,7 @@ class Home implements StoragePart<HomeStatus> {
     return now < (this.#directories?.changedAt ?? 0) + LIST_EVERY_MS;
   }
 
-  async #reconcile(signal: AbortSignal): Promise<void> {
+  async #sync(signal: AbortSignal): Promise<void> {
     const paths = this.#paths;
     const isDisabled = this.#context.desired()?.disabled === true;
     await this.#noticeDirectories();
@@ -110,7 +113,7 @@ class Home implements StoragePart<HomeStatus> {
       if (!(await this.#switch(signal))) return;
     }
     try {
-      await this.#keepBound(signal);
+      await this.#maintainBinds(signal);
     } finally {
       // Once the marker exists, SLURM holds jobs automatically until /shared is bound.
       await rm(paths.holdJobs, { force: true });
@@ -146,7 +149,7 @@ class Home implements StoragePart<HomeStatus> {
     return false;
   }
 
-  async #keepBound(signal: AbortSignal): Promise<void> {
+  async #maintainBinds(signal: AbortSignal): Promise<void> {
     const paths = this.#paths;
     const { clock } = this.#context;
     const timeouts = this.#context.timeouts();

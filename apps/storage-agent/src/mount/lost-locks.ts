@@ -37,7 +37,7 @@ export class LockRecovery {
     this.#wait = wait;
   }
 
-  async round(): Promise<number> {
+  async reconcile(): Promise<number> {
     const { clock, logger } = this.#node;
     const response = await this.#send("mds_sessions");
     // MountReconciler handles a ceph-fuse that does not respond.

@@ -70,7 +70,7 @@ export class MountReconciler {
     return this.#status;
   }
 
-  async round(): Promise<number> {
+  async reconcile(): Promise<number> {
     const attachment = await this.#mount.attachment();
     if (attachment === undefined) return this.#attach();
     this.#disconnect();

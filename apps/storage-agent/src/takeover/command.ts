@@ -42,7 +42,7 @@ export async function recoverStorage(node: CephNode, options: RecoverOptions): P
   const earlier = await readRequest(node);
   if (earlier && (isPending(earlier, desired) || (earlier.id === desired.takeover?.id && isAlone(node)))) {
     print(`The recovery on this node has started${isConfirmed ? "." : "; to follow it, add --yes"}`);
-    return isConfirmed ? carryOut(node, print) : undefined;
+    return isConfirmed ? executeTakeover(node, print) : undefined;
   }
   if (service !== "no-quorum")
     throw new Error(
@@ -55,7 +55,7 @@ export async function recoverStorage(node: CephNode, options: RecoverOptions): P
   if (!isConfirmed) return print("If you can bring those nodes back, do that instead. To recover, add --yes");
   const id = Math.max(Math.floor(node.clock.wallTime() / 1000), (desired.takeover?.id ?? 0) + 1);
   await writeRequest(node, { id, ...plan });
-  await carryOut(node, print);
+  await executeTakeover(node, print);
   if (desired.monitorKey !== undefined) return;
   print("Other nodes get the files once you have run this on a server:");
   print(
@@ -105,7 +105,7 @@ async function readMonitorMap(node: CephNode): Promise<readonly string[] | undef
   return (status?.monmap.mons ?? node.desired().monitors).map(({ name }) => name);
 }
 
-async function carryOut(node: CephNode, print: RecoverOptions["print"]): Promise<void> {
+async function executeTakeover(node: CephNode, print: RecoverOptions["print"]): Promise<void> {
   const { clock, timeouts, roots } = node;
   await controlUnit(node, "restart", AGENT_UNIT);
   print("The recovery continues if this command is interrupted or the node reboots.");

@@ -92,13 +92,13 @@ async function build(
   const remote = (desired.members ?? [])
     .filter(({ name }) => name !== desired.node.name && !lost.includes(name))
     .flatMap(({ osd, disks = [] }) => [...(osd ? [osd] : []), ...disks]);
-  const given = await findLostOsds(
+  const abandoned = await findLostOsds(
     node,
     draft,
     [...local, ...remote].map(({ uuid }) => uuid),
   );
   await handOver(node, draft.store);
-  const lostOsds = [...new Set([...(desired.takeover?.lostOsds ?? []), ...given])];
+  const lostOsds = [...new Set([...(desired.takeover?.lostOsds ?? []), ...abandoned])];
   return desiredAfterTakeover(desired, { lost, monitorKey, takeover: { id, isRebuilt, lostOsds } });
 }
 

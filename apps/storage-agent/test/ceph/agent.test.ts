@@ -7,7 +7,7 @@ import { runAgent } from "../../src/agent.ts";
 import { FSID, KEY, TestNode } from "./node.ts";
 
 async function firstReport(test: TestNode): Promise<StorageNodeStatus> {
-  const part = () => ({ triggers: [], round: async () => 60_000, status: () => undefined });
+  const component = () => ({ triggers: [], reconcile: async () => 60_000, status: () => undefined });
   const stopping = new AbortController();
   const running = runAgent(
     {
@@ -16,8 +16,8 @@ async function firstReport(test: TestNode): Promise<StorageNodeStatus> {
       limitBytes: undefined,
       host: { ...test.node.host, hasAddress: () => false },
       queryTimeouts: async () => Timeouts.DEFAULT,
-      openHome: part,
-      openDirectories: part,
+      openHome: component,
+      openDirectories: component,
       clock: systemClock,
       rng: systemRng,
       logger: silentLogger,

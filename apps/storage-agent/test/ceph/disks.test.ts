@@ -49,8 +49,8 @@ describe("an added disk", () => {
       "Up",
       disks.states(),
     );
-  const stateAfter = async (rounds: number): Promise<string | undefined> => {
-    await test.rounds(disks, rounds);
+  const stateAfter = async (passes: number): Promise<string | undefined> => {
+    await test.runPasses(disks, passes);
     return (await report()).disks?.[0]?.state;
   };
 
@@ -82,17 +82,17 @@ describe("an added disk", () => {
   it("is created again after a power cut, and found under another name after a reboot", async () => {
     const format = test.onRun;
     test.onRun = (line) => (line.startsWith("chown") ? expect.fail("power cut") : format(line));
-    expect(await failureOf(disks.round())).to.equal("power cut");
+    expect(await failureOf(disks.reconcile())).to.equal("power cut");
     test.onRun = format;
-    await test.rounds(new AddedDisks(test.node), 2);
+    await test.runPasses(new AddedDisks(test.node), 2);
     plugIn();
-    await new AddedDisks(test.node).round();
+    await new AddedDisks(test.node).reconcile();
     expect(fs.readlinkSync(`${diskLayout(test.layout, DISK.uuid).data("osd")}/block`)).to.equal(device);
     expect([test.count(/--mkfs/), test.count(/start.*osd@/)]).to.deep.equal([2, 2]);
   });
 
   it("fails only after ten minutes in which Ceph responds, and recovers if it returns", async () => {
-    await disks.round();
+    await disks.reconcile();
     test.mountinfo = "";
     test.responses = undefined;
     expect(await stateAfter(40)).to.equal("Missing");
@@ -101,7 +101,7 @@ describe("an added disk", () => {
     expect((await report()).message).to.include(`remove-disk ${DISK.uuid}`);
     expect(test.count(/systemctl start/)).to.equal(0);
     plugIn();
-    await disks.round();
+    await disks.reconcile();
     expect(test.count(/systemctl start/)).to.equal(1);
     test.daemonResponse = { state: "active" };
     expect(await stateAfter(1)).to.equal("Up");
@@ -109,7 +109,7 @@ describe("an added disk", () => {
 
   for (const isDead of [false, true])
     it(`is released only once Ceph has purged it${isDead ? ", also if it is dead" : ""}`, async () => {
-      await disks.round();
+      await disks.reconcile();
       register({ remove: true });
       if (isDead) test.mountinfo = "";
       expect(await stateAfter(3)).to.equal("Removing");
@@ -120,24 +120,24 @@ describe("an added disk", () => {
     });
 
   it("is offered again after its node was replaced", async () => {
-    await disks.round();
+    await disks.reconcile();
     listInCeph(9);
     expect(await stateAfter(2)).to.equal("New");
   });
 
   it("is not offered again under a UUID that a recovery gave up, and can be removed", async () => {
-    await disks.round();
+    await disks.reconcile();
     test.spec.takeover = { id: 1, isRebuilt: false, lostOsds: [DISK.uuid] };
     listInCeph(9);
-    await disks.round();
-    expect(await failureOf(disks.round())).to.include(`remove-disk ${DISK.uuid}`);
+    await disks.reconcile();
+    expect(await failureOf(disks.reconcile())).to.include(`remove-disk ${DISK.uuid}`);
     expect(await stateAfter(0)).to.equal("Stopped");
     register({ remove: true });
     expect(await stateAfter(1)).to.equal(undefined);
   });
 
   it("keeps an earlier cluster's data, as the partition does, until that cluster is marked", async () => {
-    await disks.round();
+    await disks.reconcile();
     const partition = `${test.directory}/partition`;
     fs.writeFileSync(partition, label(UUID));
     fs.truncateSync(partition, DISK.bytes);
@@ -151,7 +151,7 @@ describe("an added disk", () => {
     });
     const merged = joinOtherCluster();
     await discardMarked(merged, true);
-    expect(await failureOf(new AddedDisks(merged).round())).to.include("holds earlier Ceph data");
+    expect(await failureOf(new AddedDisks(merged).reconcile())).to.include("holds earlier Ceph data");
     expect(await storageDiskUuid(partition)).to.equal(UUID);
     fs.writeFileSync(`${test.layout.cluster}/discard`, "");
     await discardMarked(merged, true);
@@ -161,7 +161,7 @@ describe("an added disk", () => {
   });
 
   it("keeps the data of a marked cluster that stayed in use", async () => {
-    await disks.round();
+    await disks.reconcile();
     const marker = `${test.layout.cluster}/discard`;
     fs.writeFileSync(marker, "");
     test.now = fs.statSync(marker).mtimeMs;

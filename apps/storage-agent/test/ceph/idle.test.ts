@@ -40,7 +40,7 @@ class RunningNode extends TestNode implements AsyncDisposable {
       prefix === "status"
         ? { state: "active" }
         : { state: this.monitorState, rank: 0, monmap: responses["mon dump"] };
-    const part = () => ({ triggers: [], round: async () => 60_000, status: () => undefined });
+    const component = () => ({ triggers: [], reconcile: async () => 60_000, status: () => undefined });
     mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
     mock.method(performance, "now", () => this.now);
     this.#running = runAgent(
@@ -50,8 +50,8 @@ class RunningNode extends TestNode implements AsyncDisposable {
         limitBytes: undefined,
         host: { ...this.node.host, queryDaemon },
         queryTimeouts: async () => timeouts,
-        openHome: part,
-        openDirectories: part,
+        openHome: component,
+        openDirectories: component,
         clock: this.node.clock,
         rng: systemRng,
         logger: silentLogger,
@@ -73,10 +73,10 @@ class RunningNode extends TestNode implements AsyncDisposable {
   /** Advances the time in steps. File operations are real, and finish between the steps. */
   async pass(ms: number): Promise<void> {
     for (const end = this.now + ms; this.now < end;) {
-      for (let quietTurns = 0; quietTurns < 3;) {
+      for (let quietTicks = 0; quietTicks < 3;) {
         await setImmediate();
         const isBusy = process.getActiveResourcesInfo().some((type) => /^FSReq|CloseReq/.test(type));
-        quietTurns = isBusy ? 0 : quietTurns + 1;
+        quietTicks = isBusy ? 0 : quietTicks + 1;
       }
       this.now += STEP_MS;
       mock.timers.tick(STEP_MS);

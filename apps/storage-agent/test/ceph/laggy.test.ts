@@ -21,9 +21,9 @@ async function stopped(
     if (command["prefix"] === "osd stop") ids.push(command["ids"]);
   };
   const leader = new Leader(test.node, () => true);
-  for (let round = 0; round < 2; round++) {
+  for (let pass = 0; pass < 2; pass++) {
     change?.(recorded["osd dump"]);
-    await test.rounds(leader, 1);
+    await test.runPasses(leader, 1);
   }
   return ids;
 }

@@ -55,22 +55,22 @@ class FuseNode extends TestNode {
 describe("the recovery of lost locks", () => {
   it("checks once and leaves the cache alone if no file is marked", async () => {
     using test = new FuseNode();
-    await test.rounds(test.startAgent(), 5);
+    await test.runPasses(test.startAgent(), 5);
     expect([test.times("dump_cache"), test.times("config set")]).to.deep.equal([1, 0]);
   });
 
-  it("waits for the holder to close the file, empties the cache once, and then stops looking", async () => {
+  it("waits for the holder to close the file, empties the cache once, and then stops checking", async () => {
     using test = new FuseNode();
     const recovery = test.startAgent();
-    await test.rounds(recovery, 1);
+    await test.runPasses(recovery, 1);
     test.evict("open");
-    await test.rounds(recovery, 5);
+    await test.runPasses(recovery, 5);
     expect(test.times("config set")).to.equal(0);
     test.marked = "closed";
-    await test.rounds(recovery, 1);
+    await test.runPasses(recovery, 1);
     expect(test).to.include({ marked: undefined, isLimited: false });
     test.queried.length = 0;
-    await test.rounds(recovery, 5);
+    await test.runPasses(recovery, 5);
     expect(new Set(test.queried)).to.deep.equal(new Set(["mds_sessions"]));
   });
 
@@ -80,9 +80,9 @@ describe("the recovery of lost locks", () => {
     test.evict("open");
     const busyHour = async (): Promise<void> => {
       test.queried.length = 0;
-      for (let round = 0; round < 180; round++) {
+      for (let pass = 0; pass < 180; pass++) {
         test.unusedInodes = 100_000;
-        await test.rounds(recovery, 1);
+        await test.runPasses(recovery, 1);
       }
     };
     await busyHour();
@@ -93,23 +93,23 @@ describe("the recovery of lost locks", () => {
   it("restores the cache and finishes the work of an agent that was killed", async () => {
     using test = new FuseNode();
     test.isLimited = true;
-    await test.rounds(test.startAgent(), 1);
+    await test.runPasses(test.startAgent(), 1);
     expect(test.isLimited).to.equal(false);
     test.evict("closed");
-    await test.rounds(test.startAgent(), 1);
+    await test.runPasses(test.startAgent(), 1);
     expect(test.marked).to.equal(undefined);
   });
 
   it("restores the cache in a later pass if ceph-fuse does not respond", async () => {
     using test = new FuseNode();
     const recovery = test.startAgent();
-    await test.rounds(recovery, 1);
+    await test.runPasses(recovery, 1);
     test.evict("closed");
     test.ignores = "config unset";
-    expect(await failureOf(recovery.round())).to.include('no valid response to "config unset"');
+    expect(await failureOf(recovery.reconcile())).to.include('no valid response to "config unset"');
     expect(test.isLimited).to.equal(true);
     test.ignores = undefined;
-    await test.rounds(recovery, 1);
+    await test.runPasses(recovery, 1);
     expect(test.isLimited).to.equal(false);
   });
 });

@@ -17,14 +17,14 @@ describe("the monitor", () => {
     test.onRun = (line) => {
       if (line.startsWith("chown")) throw new Error("power cut");
     };
-    expect(await failureOf(new Monitor(test.node).round())).to.equal("power cut");
+    expect(await failureOf(new Monitor(test.node).reconcile())).to.equal("power cut");
     expect(existsSync(test.layout.data("mon"))).to.equal(false);
     test.onRun = () => {};
-    await test.rounds(new Monitor(test.node), 3);
+    await test.runPasses(new Monitor(test.node), 3);
     test.stopUnit("cluster-os-ceph-mon.service");
     test.ran.length = 0;
     delete test.spec.monitorKey;
-    await new Monitor(test.node).round();
+    await new Monitor(test.node).reconcile();
     expect(test.ran.filter((line) => !line.startsWith("systemctl show"))).to.deep.equal([
       "systemctl start --no-block cluster-os-ceph-mon.service",
     ]);
@@ -35,7 +35,9 @@ describe("the monitor", () => {
     it(`does not found beside an OSD of ${fsid === FSID ? "the same" : "another"} cluster`, async () => {
       using test = initialMonitor();
       mkdirSync(cephLayout(test.roots, fsid).data("osd"), { recursive: true });
-      expect(await failureOf(new Monitor(test.node).round())).to.include("refusing to create a Ceph cluster");
+      expect(await failureOf(new Monitor(test.node).reconcile())).to.include(
+        "refusing to create a Ceph cluster",
+      );
       expect(test.ran).to.deep.equal([]);
     });
 
@@ -43,7 +45,7 @@ describe("the monitor", () => {
     using test = initialMonitor();
     delete test.spec.founder;
     test.responses = undefined;
-    expect(await failureOf(new Monitor(test.node).round())).to.include("no quorum");
+    expect(await failureOf(new Monitor(test.node).reconcile())).to.include("no quorum");
     expect(test.ran).to.deep.equal([]);
   });
 
@@ -53,13 +55,13 @@ describe("the monitor", () => {
     const map = (name: string) => ({
       "mon dump": { fsid: FSID, epoch: 4, mons: [{ name, addr: "127.0.0.12:3300/0" }] },
     });
-    await monitor.round();
+    await monitor.reconcile();
     test.spec.monitors = [{ name: "n2", address: "127.0.0.12" }];
     test.responses = map("n1");
-    await test.rounds(monitor, 4);
+    await test.runPasses(monitor, 4);
     expect(test.count(/systemctl stop/)).to.equal(0);
     test.responses = map("n2");
-    await test.rounds(monitor, 4);
+    await test.runPasses(monitor, 4);
     expect(monitor.state()).to.equal(undefined);
     expect(existsSync(`${test.layout.data("mon")}.removed`)).to.equal(true);
     expect(existsSync(`${test.roots.state}/monitor.key`)).to.equal(false);

@@ -42,8 +42,8 @@ describe("the mount", () => {
     using test = new TestNode();
     const { open } = await setUp(test);
     const [first, second] = [open(), open()];
-    await test.rounds(first, 2);
-    await second.round();
+    await test.runPasses(first, 2);
+    await second.reconcile();
     expect(first.status()).to.include({ state: "Mounted", client: "kernel" });
     expect(second.status()).to.deep.equal(first.status());
     expect(test.count(new RegExp(`^mount -t ceph node.n1@${FSID}.home=/ .*recover_session=clean`))).to.equal(
@@ -55,8 +55,8 @@ describe("the mount", () => {
   it("limits the dirty pages of a new mount and of one that it adopts, and flushes before it unmounts", async () => {
     using test = new TestNode();
     const { open } = await setUp(test);
-    await test.rounds(open(), 4);
-    await test.rounds(open(), 4);
+    await test.runPasses(open(), 4);
+    await test.runPasses(open(), 4);
     expect(test.dirtyLimits).to.equal(2);
     await open().release("disabled");
     expect(test.ran.join("\n")).to.match(/storage-flush\numount --force/);
@@ -67,34 +67,34 @@ describe("the mount", () => {
     Object.assign(test.node, { timeouts: new Timeouts(10) });
     const reconciler = (await setUp(test)).open();
     test.responses = { "fs dump": { filesystems: [] } };
-    await test.rounds(reconciler, 5);
-    expect(await reconciler.round()).to.equal(10_000);
+    await test.runPasses(reconciler, 5);
+    expect(await reconciler.reconcile()).to.equal(10_000);
     expect(test.connections).to.deep.equal({ opened: 1, closed: 0 });
     test.responses = undefined;
-    expect(await reconciler.round()).to.equal(20_000);
+    expect(await reconciler.reconcile()).to.equal(20_000);
     test.responses = SERVING;
-    await test.rounds(reconciler, 2);
+    await test.runPasses(reconciler, 2);
     expect(reconciler.status()?.state).to.equal("Mounted");
     expect(test.connections).to.deep.equal({ opened: 2, closed: 2 });
-    expect(await reconciler.round(), "the pause once mounted").to.equal(25_000);
+    expect(await reconciler.reconcile(), "the pause once mounted").to.equal(25_000);
   });
 
   it("stays through an outage, and is replaced if it is still dead afterwards", async () => {
     using test = new TestNode();
     const { open, broken } = await setUp(test);
     const reconciler = open();
-    await test.rounds(reconciler, 2);
+    await test.runPasses(reconciler, 2);
     const id = reconciler.status()?.id;
     broken.pattern = /^stat/;
     test.responses = undefined;
-    await test.rounds(reconciler, 30);
+    await test.runPasses(reconciler, 30);
     expect(reconciler.status()).to.include({ state: "Unavailable", id });
     test.responses = SERVING;
-    await test.rounds(reconciler, 4);
+    await test.runPasses(reconciler, 4);
     expect(reconciler.status()?.state).to.equal("MountFailed");
     expect(test.ran[test.ran.indexOf("release binds") + 1]).to.match(/^umount --force/);
     delete broken.pattern;
-    await test.rounds(reconciler, 2);
+    await test.runPasses(reconciler, 2);
     expect(reconciler.status()?.state).to.equal("Mounted");
     expect(reconciler.status()?.id).not.to.equal(id);
   });
@@ -106,10 +106,10 @@ describe("the mount", () => {
     Object.assign(test.node, { logger: { ...test.node.logger, warn } });
     const { open, broken } = await setUp(test);
     const reconciler = open();
-    await test.rounds(reconciler, 2);
+    await test.runPasses(reconciler, 2);
     broken.pattern = /^stat/;
     test.daemonResponse = { blocklisted: true };
-    await test.rounds(reconciler, 4);
+    await test.runPasses(reconciler, 4);
     expect(warnings[0]).to.nested.include({ "clientState.status.blocklisted": true });
   });
 
@@ -120,12 +120,12 @@ describe("the mount", () => {
       const reconciler = open();
       test.mountinfo = "";
       test.responses = undefined;
-      await test.rounds(reconciler, 5);
+      await test.runPasses(reconciler, 5);
       return reconciler.status()?.state;
     };
     expect(await stateInOutage()).to.equal("Starting");
     test.responses = SERVING;
-    await test.rounds(open(), 2);
+    await test.runPasses(open(), 2);
     expect(await stateInOutage()).to.equal("Unavailable");
   });
 
@@ -134,7 +134,7 @@ describe("the mount", () => {
     test.hasFuseClient = false;
     const { open, broken } = await setUp(test);
     broken.pattern = /^mount/;
-    await test.rounds(open(), 6);
+    await test.runPasses(open(), 6);
     expect(test.count(/^mount/)).to.be.at.least(3);
     expect(test.count(/start cluster-os-ceph-fuse@shared/)).to.equal(0);
   });
@@ -144,10 +144,10 @@ describe("the mount", () => {
     const { open, broken } = await setUp(test);
     broken.pattern = /^mount/;
     const reconciler = open();
-    await test.rounds(reconciler, 3);
+    await test.runPasses(reconciler, 3);
     expect(reconciler.status()?.state).to.equal("Starting");
     expect(test.count(/start cluster-os-ceph-fuse@shared/)).to.equal(0);
-    await test.rounds(reconciler, 3);
+    await test.runPasses(reconciler, 3);
     expect(reconciler.status()?.state).to.equal("MountFailed");
     expect(test.count(/start cluster-os-ceph-fuse@shared/)).to.equal(1);
   });

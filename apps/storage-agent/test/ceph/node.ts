@@ -32,7 +32,7 @@ export class TestNode implements Disposable {
   holdOpen: () => Promise<number | undefined> = () => new Promise(() => {});
   dpkgStamp = "";
   isUpgrading = false;
-  /** The processes whose program has been replaced. */
+  /** The processes whose binary has been replaced. */
   readonly replaced = new Set<number>();
   hasFuseClient = true;
   readonly mounts = new Notifier();
@@ -129,9 +129,9 @@ export class TestNode implements Disposable {
   }
 
   /** Runs a pass every 20 seconds of the test's clock. */
-  async rounds(part: { round(): Promise<unknown> }, count: number): Promise<void> {
-    for (let round = 0; round < count; round++) {
-      await part.round();
+  async runPasses(component: { reconcile(): Promise<unknown> }, count: number): Promise<void> {
+    for (let pass = 0; pass < count; pass++) {
+      await component.reconcile();
       this.now += 20_000;
     }
   }

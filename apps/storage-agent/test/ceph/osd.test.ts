@@ -27,10 +27,10 @@ describe("the OSD", () => {
       test.onRun = (line) => {
         if (line.startsWith(step)) throw new Error("power cut");
       };
-      expect(await failureOf(new Osd(test.node, undefined).round())).to.equal("power cut");
+      expect(await failureOf(new Osd(test.node, undefined).reconcile())).to.equal("power cut");
       expect(test.count(/systemctl start/)).to.equal(0);
       test.onRun = () => {};
-      await test.rounds(new Osd(test.node, undefined), 2);
+      await test.runPasses(new Osd(test.node, undefined), 2);
       expect(await readOsdRecord(test.layout)).to.include({ phase: "Ready", id: 4, bytes: 50 * 2 ** 30 });
       expect(test.count(/systemctl start/)).to.equal(1);
       expect(test.ran.join()).not.to.include(KEY);
@@ -38,18 +38,18 @@ describe("the OSD", () => {
 
   it("keeps its data and starts, regardless of the desired state, until Ceph has purged it", async () => {
     using test = storingNode();
-    await new Osd(test.node, undefined).round();
+    await new Osd(test.node, undefined).reconcile();
     delete test.spec.osd;
     const rebuilt = osdMap({ epoch: 9, osds: [], created: "2027-01-01T00:00:00.000000+0000" });
     for (const responses of [undefined, osdMap({ epoch: 9 }), rebuilt]) {
       test.responses = responses;
       test.stopUnit("cluster-os-ceph-osd.service");
-      await test.rounds(new Osd(test.node, undefined), 3);
+      await test.runPasses(new Osd(test.node, undefined), 3);
     }
     expect(test.count(/systemctl start/)).to.equal(3);
     expect(existsSync(`${test.layout.data("osd")}/block`)).to.equal(true);
     test.responses = osdMap({ epoch: 9, osds: [] });
-    await test.rounds(new Osd(test.node, undefined), 3);
+    await test.runPasses(new Osd(test.node, undefined), 3);
     expect(existsSync(test.layout.data("osd"))).to.equal(false);
     expect(test.count(/--mkfs/)).to.equal(1);
   });
@@ -57,10 +57,10 @@ describe("the OSD", () => {
   it("is not created over data without a record, or as an empty twin of one that has run", async () => {
     using test = storingNode();
     test.responses = osdMap({ osds: [{ ...ENTRY, up_from: 2 }] });
-    expect(await failureOf(new Osd(test.node, undefined).round())).to.include("has run before");
+    expect(await failureOf(new Osd(test.node, undefined).reconcile())).to.include("has run before");
     test.responses = osdMap();
     mkdirSync(test.layout.data("osd"));
-    expect(await failureOf(new Osd(test.node, undefined).round())).to.include("left as it is");
+    expect(await failureOf(new Osd(test.node, undefined).reconcile())).to.include("left as it is");
     expect(test.ran).to.deep.equal([]);
   });
 });

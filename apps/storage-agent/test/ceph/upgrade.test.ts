@@ -14,7 +14,7 @@ const UNITS = [MON, DISK, MDS, "cluster-os-ceph-fuse@shared.service"];
 const VERSION = "18.2.7+ds-1+deb13u2";
 const RUNNING = [1, 2, 3].map((n) => ({ name: `node-n${n}` }));
 
-/** A node of a healthy cluster, on which dpkg has replaced the program of every unit. */
+/** A node of a healthy cluster, on which dpkg has replaced the binary of every unit. */
 class UpgradedNode extends TestNode {
   readonly upgrade = new Upgrade(this.node);
   packages = `installed ${VERSION}\n`.repeat(5);
@@ -41,14 +41,14 @@ class UpgradedNode extends TestNode {
   }
 
   /** Resolves to the number of restarts so far. */
-  async run(rounds: number): Promise<number> {
-    await this.rounds(this.upgrade, rounds);
+  async run(passes: number): Promise<number> {
+    await this.runPasses(this.upgrade, passes);
     return this.count(/try-restart/);
   }
 }
 
 describe("restarts after an upgrade of Ceph", () => {
-  it("finds a replaced program in the kernel's view of the process", async () => {
+  it("finds a replaced binary in the kernel's view of the process", async () => {
     using test = new TestNode();
     const program = `${realpathSync(test.directory)}/sleep`;
     copyFileSync("/usr/bin/sleep", program);

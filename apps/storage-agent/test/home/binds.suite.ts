@@ -21,7 +21,7 @@ for (const hasUnmanaged of [false, true]) {
       node.addLocalHome({ a: "a" });
       if (hasUnmanaged) node.addUnmanagedAccount();
       await node.mountFilesystem(world.filesystem);
-      expect(await node.round()).to.eql({ state: "Shared" });
+      expect(await node.reconcile()).to.eql({ state: "Shared" });
     });
 
     function expectReadOnly(...paths: string[]) {
@@ -32,23 +32,23 @@ for (const hasUnmanaged of [false, true]) {
 
     it("shows the home of a new user", async () => {
       await node.want({ homes: [{ name: "bob", uid: ANN + 1 }] });
-      await node.round();
+      await node.reconcile();
       expect(readdirSync(node.at("home/bob"))).to.eql([".bashrc"]);
     });
 
     it("pauses for long when idle, and briefly while a new user's home may appear", async () => {
-      await node.round();
-      expect(await node.home.round(signal)).to.be.at.least(30_000);
+      await node.reconcile();
+      expect(await node.home.reconcile(signal)).to.be.at.least(30_000);
       await node.want({ homes: [{ name: "bob", uid: ANN + 1 }] });
-      expect(await node.home.round(signal)).to.equal(hasUnmanaged ? 1_000 : RESYNC_MS);
+      expect(await node.home.reconcile(signal)).to.equal(hasUnmanaged ? 1_000 : RESYNC_MS);
     });
 
     it("is read-only after a boot, until the file system is mounted", async () => {
       node.reboot();
       expectReadOnly("home", "shared", "srv/cluster-os");
-      expect(await node.round()).to.eql({ state: "Unmounted" });
+      expect(await node.reconcile()).to.eql({ state: "Unmounted" });
       await node.mountFilesystem(world.filesystem, "second");
-      expect(await node.round()).to.eql({ state: "Shared" });
+      expect(await node.reconcile()).to.eql({ state: "Shared" });
       expect(read(node.at("home/ann/a"))).to.equal("a");
     });
 
@@ -62,9 +62,9 @@ for (const hasUnmanaged of [false, true]) {
       const before = read("/proc/self/mountinfo");
       node.mount = { state: "Unavailable", id: "first" };
       node.home = openHome(node.context, node.paths);
-      expect(await node.round()).to.eql({ state: "Shared" });
+      expect(await node.reconcile()).to.eql({ state: "Shared" });
       node.mount = { state: "Mounted", id: "first" };
-      expect(await node.round()).to.eql({ state: "Shared" });
+      expect(await node.reconcile()).to.eql({ state: "Shared" });
       expect(read("/proc/self/mountinfo")).to.equal(before);
     });
 
@@ -76,7 +76,7 @@ for (const hasUnmanaged of [false, true]) {
       write(`${next}/home/ann/a`, "next");
       node.unmountFilesystem();
       await node.mountFilesystem(next, "second");
-      const status = await node.round();
+      const status = await node.reconcile();
       service.stdin.end("\n");
       expect(status).to.eql({ state: "Shared", remountedAt: new Date(node.now).toISOString() });
       expect(read(node.at("home/ann/a"))).to.equal("next");
@@ -94,14 +94,14 @@ for (const hasUnmanaged of [false, true]) {
         write(node.paths.group, "cluster-os-users:x:999:ann,admin\n");
         node.reboot();
         await node.mountFilesystem(world.filesystem);
-        expect((await node.round())?.message).to.include("hides the shared one of: admin");
+        expect((await node.reconcile())?.message).to.include("hides the shared one of: admin");
       });
     }
 
     it("returns to the local homes when storage is disabled", async () => {
       write(node.at("home/ann/a"), "shared");
       node.isDisabled = true;
-      expect(await node.round()).to.eql({ state: "Local" });
+      expect(await node.reconcile()).to.eql({ state: "Local" });
       expect([node.at("home/ann/a"), `${world.filesystem}/home/ann/a`].map(read)).to.eql(["a", "shared"]);
       expect(sh("findmnt", "--list")).not.to.include(node.paths.originals);
     });

@@ -141,7 +141,7 @@ describe("directories", () => {
 
   it("reports nothing once the node no longer leads", async () => {
     node.isLeader = false;
-    await node.directories.round(signal);
+    await node.directories.reconcile(signal);
     expect(node.directories.status()).to.equal(undefined);
   });
 

@@ -130,14 +130,14 @@ export class Node {
       JSON.stringify({ version: 1, homes: [], volumes: [], removeVolumes: [], ...spec }),
     );
     this.now += 3_600_000;
-    await this.directories.round(signal);
+    await this.directories.reconcile(signal);
     return this.directories.status();
   }
 
   /** Runs a pass an hour later, when every retry is due. */
-  async round() {
+  async reconcile() {
     this.now += 3_600_000;
-    await this.home.round(signal);
+    await this.home.reconcile(signal);
     return this.home.status();
   }
 

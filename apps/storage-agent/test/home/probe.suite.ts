@@ -18,7 +18,7 @@ describe("the probe", () => {
     using probe = new ProbeProcess(PROGRAM);
     await probe.stat(world.filesystem);
     const before = lastPid();
-    for (let round = 0; round < 20; round++) {
+    for (let pass = 0; pass < 20; pass++) {
       await probe.stat(world.filesystem);
       await probe.list(world.base, ["trusted.missing"]);
       await probe.hasFiles([world.filesystem], 0);

@@ -19,7 +19,7 @@ describe("the switch to the shared /home", () => {
 
   it("is immediate with nothing to copy", async () => {
     node.addLocalHome();
-    expect(await node.round()).to.eql({ state: "Shared" });
+    expect(await node.reconcile()).to.eql({ state: "Shared" });
     expect(node.states).not.to.include("Copying");
     write(node.at("home/ann/new"), "1");
     write(node.at("shared/new"), "2");
@@ -34,7 +34,7 @@ describe("the switch to the shared /home", () => {
     sh("chmod", "0640", node.at("home/ann/work/a"));
     linkSync(node.at("home/ann/work/a"), node.at("home/ann/work/b"));
     symlinkSync("/etc/hostname", node.at("home/ann/link"));
-    expect(await node.round()).to.eql({ state: "Shared" });
+    expect(await node.reconcile()).to.eql({ state: "Shared" });
     expect(node.states).to.include("Copying");
     expect(readdirSync(shared()).sort()).to.eql(["-odd \n*name", ".bashrc", "link", "work"]);
     expect(read(shared(".bashrc"))).to.equal("mine\n");
@@ -58,13 +58,13 @@ describe("the switch to the shared /home", () => {
     const second = new Node(world.base, "n2");
     second.addLocalHome({ "work/same": "same", "work/differs": "two", "kind/inner": "inner", [long]: "two" });
     await second.mountFilesystem(world.filesystem);
-    await node.round();
-    await second.round();
+    await node.reconcile();
+    await second.reconcile();
     // A power cut just before the marker was written.
     sh("rm", second.paths.marker);
     second.reboot();
     await second.mountFilesystem(world.filesystem);
-    expect(await second.round()).to.eql({ state: "Shared" });
+    expect(await second.reconcile()).to.eql({ state: "Shared" });
     expect(readdirSync(shared()).sort()).to.eql([
       ".bashrc",
       "kind",
@@ -85,7 +85,7 @@ describe("the switch to the shared /home", () => {
     node.addLocalHome({ "work/a": "complete" });
     write(shared(".cluster-os-import-n1/work/a"), "\0".repeat(8));
     sh("touch", "-r", node.at("home/ann/work/a"), shared(".cluster-os-import-n1/work/a"));
-    await node.round();
+    await node.reconcile();
     expect(read(shared("work/a"))).to.equal("complete");
     expect(readdirSync(shared()).sort()).to.eql([".bashrc", "work"]);
   });
@@ -96,7 +96,7 @@ describe("the switch to the shared /home", () => {
     symlinkSync(`${world.base}/outside`, shared("work"));
     symlinkSync(`${world.base}/outside`, shared(".cluster-os-import-n1"));
     symlinkSync(`${world.base}/outside/file`, shared("file"));
-    expect(await node.round()).to.eql({ state: "Shared" });
+    expect(await node.reconcile()).to.eql({ state: "Shared" });
     expect(readdirSync(`${world.base}/outside`)).to.eql(["file"]);
     expect([`${world.base}/outside/file`, shared("file.from-n1"), shared("work.from-n1/a")].map(read)).to.eql(
       ["old", "new", "a"],
@@ -106,7 +106,7 @@ describe("the switch to the shared /home", () => {
   it("creates the home of a managed account that is no longer listed", async () => {
     node.addLocalHome({ a: "a" });
     sh("rm", "-r", shared());
-    await node.round();
+    await node.reconcile();
     expect(statSync(shared())).to.include({ uid: ANN, mode: 0o40700 });
     expect(readdirSync(shared()).sort()).to.eql([".bashrc", "a"]);
   });
@@ -114,7 +114,7 @@ describe("the switch to the shared /home", () => {
   it("does not take the permanent slurmstepd of cgroup v2 for a job", async () => {
     node.addLocalHome({ a: "a" });
     const stop = await startJob(world.base, "infinity");
-    expect(await node.round().finally(stop)).to.eql({ state: "Shared" });
+    expect(await node.reconcile().finally(stop)).to.eql({ state: "Shared" });
   });
 
   const obstacles = {
@@ -128,12 +128,12 @@ describe("the switch to the shared /home", () => {
       node.addLocalHome({ a: "a" });
       const stop = await obstruct();
       try {
-        expect((await node.round())?.message).to.include(message);
+        expect((await node.reconcile())?.message).to.include(message);
         expectLocal();
       } finally {
         await stop();
       }
-      expect(await node.round()).to.eql({ state: "Shared" });
+      expect(await node.reconcile()).to.eql({ state: "Shared" });
       expect(existsSync(shared("probe"))).to.equal(true);
     });
   }
@@ -141,13 +141,13 @@ describe("the switch to the shared /home", () => {
   for (const path of ["large", "work/large"]) {
     it(`stops when ${path} does not fit, leaves no partial copy, and continues once there is space`, async () => {
       node.addLocalHome({ [path]: "x".repeat(20 * 2 ** 20) });
-      const status = await node.round();
+      const status = await node.reconcile();
       expect(status?.state).to.equal("Waiting");
       expect(status?.message).to.match(/local \/home\/ann does not fit.*No space left/);
       expect(readdirSync(shared())).to.eql([".bashrc"]);
       expectLocal();
       sh("mount", "-o", "remount,size=64m", world.filesystem);
-      expect(await node.round()).to.eql({ state: "Shared" });
+      expect(await node.reconcile()).to.eql({ state: "Shared" });
       expect(statSync(shared(path)).size).to.equal(20 * 2 ** 20);
     });
   }
@@ -157,12 +157,12 @@ describe("the switch to the shared /home", () => {
     write(node.paths.holdJobs, "");
     sh(node.paths.guardProgram, "cover", node.paths.prefix);
     node.unmountFilesystem();
-    expect(await node.round()).to.eql({ state: "Local" });
+    expect(await node.reconcile()).to.eql({ state: "Local" });
     expectLocal();
   });
 
   it("does not cover a /shared that is a link", async () => {
     symlinkSync(node.at("etc"), node.paths.shared);
-    expect((await node.round())?.message).to.include("/shared is a link");
+    expect((await node.reconcile())?.message).to.include("/shared is a link");
   });
 });

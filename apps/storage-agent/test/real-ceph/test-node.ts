@@ -15,7 +15,7 @@ import { systemHost } from "../../src/drivers/host.ts";
 import type { Host } from "../../src/host.ts";
 
 const never = (): Promise<never> => new Promise(() => {});
-const idle = () => ({ triggers: [], round: async () => 60_000, status: () => undefined });
+const idle = () => ({ triggers: [], reconcile: async () => 60_000, status: () => undefined });
 const read = (path: string): string | undefined =>
   existsSync(path) ? readFileSync(path, "utf8") : undefined;
 

@@ -9,7 +9,7 @@ const REPLACE = `for type in mon mgr osd mds; do cp -p /usr/bin/ceph-$type /usr/
   cd /var/lib/dpkg; cp status status-new; mv status-new status`;
 
 for (const names of [["a"], ["b", "c", "d"]])
-  describe(`replaced programs on ${names.length} of the nodes`, function () {
+  describe(`replaced binaries on ${names.length} of the nodes`, function () {
     this.timeout(1_500_000);
     let cluster: Cluster;
     after(() => cluster.destroy());

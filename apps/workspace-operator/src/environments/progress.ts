@@ -4,7 +4,7 @@ import { MAX_ATTEMPTS, nextAttempt, reportOf } from "./builds.ts";
 import { servingNodes, type EnvironmentNode } from "./nodes.ts";
 import type { Environment, Observed } from "./observed.ts";
 import type { Attempt, EnvironmentRecord, Records } from "./records.ts";
-import { targetOf, whyKept } from "./versions.ts";
+import { targetOf, retentionReason } from "./versions.ts";
 
 export interface Progress {
   readonly stage: string;
@@ -47,7 +47,7 @@ export function progressOf(
 
 function deletionProgress({ name, versions }: EnvironmentRecord, observed: Observed): Progress {
   const [why] = versions.flatMap(
-    ({ id, retirement }) => (retirement && whyKept(name, id, retirement, observed)) ?? [],
+    ({ id, retirement }) => (retirement && retentionReason(name, id, retirement, observed)) ?? [],
   );
   return { stage: "Deleting", reason: "Deleting", message: why === undefined ? "" : `Kept ${why}.`, met: [] };
 }

@@ -20,7 +20,7 @@ import type { Environment, Observed } from "./observed.ts";
 import { offersKernel } from "./plan.ts";
 import { progressOf, type Progress } from "./progress.ts";
 import { defaultVersionOf, type EnvironmentRecord, type Records } from "./records.ts";
-import { targetOf, whyKept } from "./versions.ts";
+import { targetOf, retentionReason } from "./versions.ts";
 
 /** Combines the states of the architectures. One that has failed does not hide one that works. */
 export function statusOf(name: string, plans: readonly ArchitecturePlan[]): SoftwareEnvironmentStatus {
@@ -87,7 +87,7 @@ function architectureStatusOf(
     ...newestOf(record, observed),
     notes: notesOf(environment, record, observed),
     versions: record.versions.map(({ retirement, isPublished: _, ...image }) => {
-      const why = retirement && whyKept(name, image.id, retirement, observed);
+      const why = retirement && retentionReason(name, image.id, retirement, observed);
       const state = image.id === record.default ? "Default" : retirement ? "Old" : "New";
       return { ...image, state, ...(why !== undefined && { message: `Kept ${why}.` }) };
     }),

@@ -54,19 +54,19 @@ function nextRetirement(name: string, version: Version, observed: Observed): Ret
   const { now, jobs } = observed;
   let { retirement } = version;
   if (!retirement) return { phase: "replaced", since: now };
-  if (now >= earliestEnd(name, retirement, observed))
+  if (now >= earliestExpiry(name, retirement, observed))
     retirement = { ...retirement, lastJobId: retirement.lastJobId ?? jobs?.highest };
-  if (whyKept(name, version.id, retirement, observed) !== undefined) return retirement;
+  if (retentionReason(name, version.id, retirement, observed) !== undefined) return retirement;
   return retirement.phase === "replaced" ? { phase: "withdrawn", since: now } : undefined;
 }
 
-function earliestEnd(name: string, { phase, since }: Retirement, observed: Observed): number {
+function earliestExpiry(name: string, { phase, since }: Retirement, observed: Observed): number {
   const keepMs = phase === "replaced" && liveEnvironment(observed, name) ? observed.settings.keepUnusedMs : 0;
   return since + Math.max(keepMs, observed.timeouts.ms(SETTLE_MS));
 }
 
 /** What keeps a version in its phase, as the end of a sentence that starts with "Kept". */
-export function whyKept(
+export function retentionReason(
   name: string,
   id: string,
   retirement: Retirement,
@@ -74,7 +74,7 @@ export function whyKept(
 ): string | undefined {
   const binding = observed.bindings.find((one) => one.id === id && one.environment === name);
   if (binding) return `until the claim ${binding.claim} is deleted`;
-  const end = earliestEnd(name, retirement, observed);
+  const end = earliestExpiry(name, retirement, observed);
   if (observed.now < end) return `at least until ${new Date(end).toISOString().replace(/\.\d+/, "")}`;
   return (
     keptByJobs(id, retirement, observed) ?? keptByPods(id, retirement, observed) ?? keptByNodes(id, observed)

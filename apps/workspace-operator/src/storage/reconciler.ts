@@ -41,7 +41,7 @@ const RECHECK_MS = 5000;
 const STEADY_RECHECK_MS = 20_000;
 const RECOVERY_RECHECK_MS = 1000;
 
-/** Carries out placement: stores its state, gives each node its part, and writes the status. */
+/** Applies the placement: stores its state, publishes each node's spec, and writes the status. */
 export class StorageReconciler {
   /** Undefined until this replica has reconciled. */
   latest: StorageSummary | undefined;

@@ -103,7 +103,7 @@ describe("software environments on several architectures", () => {
     expect(model.builders).to.deep.equal(["b"]);
   });
 
-  it("stays Ready if one architecture cannot be solved, says why, and retries only that one", () => {
+  it("stays Ready if one architecture cannot be solved, reports why, and retries only that one", () => {
     model.release(V1);
     model.join("pi", "arm64");
     model.reportBuild(UNSOLVABLE, "arm64");

@@ -62,7 +62,7 @@ export function loadBalancerPolicyObjects(): readonly PlainObject[] {
   const isAssigned = `oldObject.?status.?conditions.orValue([]).exists(c, c.type == "${PORTS_ASSIGNED_CONDITION}" && c.status == "True")`;
   return admissionPolicy({
     name: "cluster-os-reserved-ports",
-    who: `object.spec.type == "LoadBalancer" && ${isAssigned}`,
+    matchCondition: `object.spec.type == "LoadBalancer" && ${isAssigned}`,
     rules: [{ apiGroups: [""], resources: ["services"], operations: ["UPDATE"] }],
     validations: Object.entries({ ...RESERVED_PORTS, ...HUB_PORTS }).map(([ports, use]) => {
       const [range = "", protocol = ""] = ports.split("/");

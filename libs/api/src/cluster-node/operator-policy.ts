@@ -19,7 +19,7 @@ export function operatorPolicyObjects(): readonly PlainObject[] {
   const others = `.?conditions.orValue([]).filter(c, !(c.type in ${JSON.stringify(OWN_CONDITIONS)}))`;
   return admissionPolicy({
     name: "cluster-os-clusternode-operator",
-    who: `request.userInfo.username == "${OPERATOR_USER}"`,
+    matchCondition: `request.userInfo.username == "${OPERATOR_USER}"`,
     rules: [
       { ...RBAC, operations: ["DELETE"] },
       { apiGroups: ["coordination.k8s.io"], resources: ["leases"], operations: ["DELETE"] },

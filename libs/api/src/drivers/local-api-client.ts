@@ -7,7 +7,7 @@ import type { AlertTestReport } from "../alerts.ts";
 import type { BackupDiskAccess } from "../backup/disk.ts";
 import type { ClusterStatus, MemberList } from "../cli-output.ts";
 import type { FirewallReport } from "../firewall.ts";
-import type { RingKeyReport } from "../ring-keys.ts";
+import type { GossipKeyReport } from "../gossip-keys.ts";
 import type {
   AgentCertificateResponse,
   AgentCertificateRequest,
@@ -107,11 +107,11 @@ export class LocalApiClient {
     return this.#call(LOCAL_API.firewall, { signal });
   }
 
-  ringKeys(signal?: AbortSignal): Promise<RingKeyReport> {
+  ringKeys(signal?: AbortSignal): Promise<GossipKeyReport> {
     return this.#call(LOCAL_API.ringKeys, { signal });
   }
 
-  rotateRingKey(signal?: AbortSignal): Promise<RingKeyReport> {
+  rotateRingKey(signal?: AbortSignal): Promise<GossipKeyReport> {
     return this.#call(LOCAL_API.rotateRingKey, { signal });
   }
 
@@ -291,10 +291,12 @@ function explain(cause: unknown, path: string, timedOutAfterMs: number | undefin
       );
     case "EACCES":
     case "EPERM": {
-      const who = path.endsWith(basename(LOCAL_API_ROOT_SOCKET))
+      const allowedUsers = path.endsWith(basename(LOCAL_API_ROOT_SOCKET))
         ? "root only; use sudo"
         : `root and the group ${LOCAL_API_GROUP} only; use sudo, or have an administrator run \`adduser $USER ${LOCAL_API_GROUP}\``;
-      return new LocalApiError("no-permission", `permission denied: ${path} is for ${who}`, { cause });
+      return new LocalApiError("no-permission", `permission denied: ${path} is for ${allowedUsers}`, {
+        cause,
+      });
     }
     default:
       return new LocalApiError("no-answer", `bootstrap closed the connection on ${path}; ${STATUS_HINT}`, {

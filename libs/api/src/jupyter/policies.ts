@@ -26,7 +26,7 @@ const absent = (subject: string, ...fields: readonly string[]): string =>
 /** Limits the pods that the hub creates. It may not update pods. A namespace that a user created is not affected. */
 export function notebookPolicies(): readonly PlainObject[] {
   const podsOfTheHub = {
-    who: `request.userInfo.username == "${JUPYTERHUB_HUB_USER}"`,
+    matchCondition: `request.userInfo.username == "${JUPYTERHUB_HUB_USER}"`,
     namespaceLabel: JUPYTERHUB_NAMESPACE_LABEL,
     rules: [{ apiGroups: [""], resources: ["pods"], operations: ["CREATE"] }],
   } as const;
@@ -132,7 +132,7 @@ export function jupyterHubOperatorPolicy(): readonly PlainObject[] {
     `request.resource.resource != "${resource}" || (${condition})`;
   return admissionPolicy({
     name: "cluster-os-jupyterhub-operator",
-    who: `request.userInfo.username == "${JUPYTERHUB_OPERATOR_USER}"`,
+    matchCondition: `request.userInfo.username == "${JUPYTERHUB_OPERATOR_USER}"`,
     rules: [
       { apiGroups: [""], resources: ["namespaces", "secrets"], operations: ["CREATE"] },
       { apiGroups: ["coordination.k8s.io"], resources: ["leases"], operations: ["CREATE"] },

@@ -19,7 +19,7 @@ export interface PolicyValidation {
 export function admissionPolicy(options: {
   readonly name: string;
   /** The CEL match condition, which usually selects requests by user. */
-  readonly who: string;
+  readonly matchCondition: string;
   readonly rules: readonly PolicyRule[];
   /** Applies only in namespaces with this label. */
   readonly namespaceLabel?: string;
@@ -27,7 +27,7 @@ export function admissionPolicy(options: {
   readonly params?: { readonly kind: "ConfigMap"; readonly namespace: string; readonly label: string };
   readonly validations: readonly PolicyValidation[];
 }): readonly PlainObject[] {
-  const { name, who, rules, namespaceLabel, params, validations } = options;
+  const { name, matchCondition, rules, namespaceLabel, params, validations } = options;
   const apiVersion = "admissionregistration.k8s.io/v1";
   const metadata = { name, labels: MANAGED_BY };
   return [
@@ -49,7 +49,7 @@ export function admissionPolicy(options: {
             resources,
           })),
         },
-        matchConditions: [{ name: "who", expression: who }],
+        matchConditions: [{ name: "who", expression: matchCondition }],
         validations,
       },
     },

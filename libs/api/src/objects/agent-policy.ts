@@ -46,7 +46,7 @@ export function agentPolicyObjects(): readonly PlainObject[] {
   const operations = ["CREATE", "UPDATE", "DELETE"] as const;
   return admissionPolicy({
     name: "cluster-os-node-agents",
-    who: `"${AGENTS_GROUP}" in request.userInfo.groups`,
+    matchCondition: `"${AGENTS_GROUP}" in request.userInfo.groups`,
     rules: [
       {
         apiGroups: [ClusterNode.group],

@@ -39,7 +39,7 @@ export function recordPolicyObjects(): readonly PlainObject[] {
     .join(", ");
   return admissionPolicy({
     name: "cluster-os-records",
-    who: `request.namespace == "${NAMESPACE}"`,
+    matchCondition: `request.namespace == "${NAMESPACE}"`,
     rules: [{ apiGroups: [""], resources: ["configmaps"], operations: ["DELETE"] }],
     validations: [
       {

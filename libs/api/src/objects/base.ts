@@ -9,7 +9,7 @@ import { agentPolicyObjects } from "./agent-policy.ts";
 import { kubeletAccessObjects } from "./kubelet-access.ts";
 import type { PlainObject } from "./kubernetes-object.ts";
 import { MANAGED_BY, NAMESPACE } from "./names.ts";
-import { mergePolicyObjects } from "./merger.ts";
+import { mergePolicyObjects } from "./merge-policy.ts";
 import { operatorPolicyObjects } from "../cluster-node/operator-policy.ts";
 import { revocationPolicyObjects } from "./revocation.ts";
 import { serverAccessObjects } from "./server-access.ts";

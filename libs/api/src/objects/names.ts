@@ -57,10 +57,10 @@ export const ROLES_OBJECT = "control-plane-roles";
 export const AUTOPILOT_PAUSE_ANNOTATION = "cluster-os.dev/autopilot-pause";
 
 /** Name of the object that records the merge decision about another cluster. */
-export const MERGER_OBJECT = "cluster-merger";
+export const MERGE_OBJECT = "cluster-merger";
 
-/** Label of that object while the cluster rejects writes because it is about to dissolve. */
-export const MERGER_FROZEN_LABEL = "cluster-os.dev/frozen";
+/** Label of that object while the cluster rejects writes because it is about to merge into another. */
+export const MERGE_FROZEN_LABEL = "cluster-os.dev/frozen";
 
 /**
  * Annotation of that object with which an administrator abandons this cluster and all its data. It is removed

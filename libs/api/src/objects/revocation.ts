@@ -97,7 +97,7 @@ export function revocationPolicyObjects(): readonly PlainObject[] {
   const groups = ["system:nodes", AGENTS_GROUP, SERVERS_GROUP];
   return admissionPolicy({
     name: "cluster-os-revoked-nodes",
-    who: `${JSON.stringify(groups)}.exists(group, group in request.userInfo.groups)`,
+    matchCondition: `${JSON.stringify(groups)}.exists(group, group in request.userInfo.groups)`,
     rules: [{ apiGroups: ["*"], resources: ["*/*"], operations: ["CREATE", "UPDATE", "DELETE"] }],
     params: { kind: "ConfigMap", namespace: NAMESPACE, label: REVOKED_LABEL },
     validations: [

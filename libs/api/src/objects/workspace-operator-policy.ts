@@ -7,7 +7,7 @@ import type { PlainObject } from "./kubernetes-object.ts";
 import {
   AUDIT_LABEL,
   JOIN_KEY_LABEL,
-  MERGER_FROZEN_LABEL,
+  MERGE_FROZEN_LABEL,
   REVOKED_LABEL,
   WORKSPACE_OPERATOR_NAME,
   WORKSPACE_OPERATOR_USER,
@@ -18,7 +18,7 @@ const SECRET_PREFIXES = [storageNodeSecretName(""), storageRecoverySecretName(""
 const CONFIG_MAPS = ["user-ids", DIRECTORIES_CONFIG_MAP, ENVIRONMENTS_CONFIG_MAP];
 const VOLUME_PATH = `^(${VOLUMES_DIRECTORY}/|${environmentVolumePath("[0-9a-f]{16}")}$)`;
 /** The servers find objects by these labels, whatever their names. */
-const SERVER_LABELS = [JOIN_KEY_LABEL, REVOKED_LABEL, AUDIT_LABEL, MERGER_FROZEN_LABEL];
+const SERVER_LABELS = [JOIN_KEY_LABEL, REVOKED_LABEL, AUDIT_LABEL, MERGE_FROZEN_LABEL];
 
 const isOneOf = (names: readonly string[]): string => `request.name in ${JSON.stringify(names)}`;
 const forResource = (resource: string, condition: string): string =>
@@ -32,7 +32,7 @@ export function workspaceOperatorPolicyObjects(): readonly PlainObject[] {
   ].join(" || ");
   return admissionPolicy({
     name: "cluster-os-workspace-operator",
-    who: `request.userInfo.username == "${WORKSPACE_OPERATOR_USER}"`,
+    matchCondition: `request.userInfo.username == "${WORKSPACE_OPERATOR_USER}"`,
     rules: [
       { apiGroups: ["coordination.k8s.io"], resources: ["leases"], operations: ["CREATE"] },
       { apiGroups: [""], resources: ["secrets", "configmaps"], operations: ["CREATE", "UPDATE", "DELETE"] },

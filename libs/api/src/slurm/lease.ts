@@ -33,7 +33,7 @@ export interface SlurmLease {
 }
 
 const REPLICAS_ANNOTATION = "cluster-os.dev/slurm-replicas";
-const FOUND_ANNOTATION = "cluster-os.dev/slurm-may-found";
+const MAY_BOOTSTRAP_ANNOTATION = "cluster-os.dev/slurm-may-found";
 const RELEASE_ANNOTATION = "cluster-os.dev/slurm-release";
 const RECOVERY_ANNOTATION = "cluster-os.dev/slurm-recovery";
 
@@ -49,7 +49,7 @@ export function slurmLeaseObject(cluster: string, lease: SlurmLease, resourceVer
       labels: MANAGED_BY,
       annotations: {
         [REPLICAS_ANNOTATION]: [...replicas].sort().join(","),
-        ...(mayFound && { [FOUND_ANNOTATION]: "true" }),
+        ...(mayFound && { [MAY_BOOTSTRAP_ANNOTATION]: "true" }),
         ...(isReleaseWanted && { [RELEASE_ANNOTATION]: "true" }),
         ...(lease.isRecovery && { [RECOVERY_ANNOTATION]: "true" }),
       },
@@ -86,7 +86,7 @@ export function readSlurmLease(object: unknown): SlurmLease | undefined {
     leaseSeconds: leaseDurationSeconds,
     ...(renewTime !== undefined && { renewTime }),
     replicas: (annotations[REPLICAS_ANNOTATION] ?? "").split(",").filter((name) => name !== ""),
-    mayFound: annotations[FOUND_ANNOTATION] === "true",
+    mayFound: annotations[MAY_BOOTSTRAP_ANNOTATION] === "true",
     isReleaseWanted: annotations[RELEASE_ANNOTATION] === "true",
     ...(annotations[RECOVERY_ANNOTATION] === "true" && { isRecovery: true }),
   };

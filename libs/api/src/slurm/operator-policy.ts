@@ -41,7 +41,7 @@ const IS_REST_SLICE = `object.metadata.?labels.orValue({}).exists(label, label =
 export function slurmOperatorPolicyObjects(): readonly PlainObject[] {
   return admissionPolicy({
     name: "cluster-os-slurm-operator",
-    who: `request.userInfo.username == "${SLURM_OPERATOR_USER}"`,
+    matchCondition: `request.userInfo.username == "${SLURM_OPERATOR_USER}"`,
     rules: [
       { apiGroups: ["coordination.k8s.io"], resources: ["leases"], operations: ["CREATE"] },
       { apiGroups: [""], resources: ["secrets"], operations: ["CREATE", "UPDATE"] },

@@ -35,7 +35,7 @@ const IS_INERT = `${lacks("object.spec", POD_FIELDS)} && object.spec.containers.
 export function placeholderPolicyObjects(): readonly PlainObject[] {
   return admissionPolicy({
     name: "cluster-os-placeholders",
-    who: `${IS_OPERATOR} || (request.operation == "CREATE" && object.spec.?priorityClassName.orValue("") == "${PLACEHOLDER_PRIORITY_CLASS}")`,
+    matchCondition: `${IS_OPERATOR} || (request.operation == "CREATE" && object.spec.?priorityClassName.orValue("") == "${PLACEHOLDER_PRIORITY_CLASS}")`,
     rules: [
       { apiGroups: [""], resources: ["pods", "pods/resize"], operations: ["CREATE", "UPDATE", "DELETE"] },
     ],

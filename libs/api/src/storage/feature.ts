@@ -35,7 +35,7 @@ export const storageFeature: Feature = {
   }),
   policies: admissionPolicy({
     name: "cluster-os-storage-recovery",
-    who: `"${AGENTS_GROUP}" in request.userInfo.groups`,
+    matchCondition: `"${AGENTS_GROUP}" in request.userInfo.groups`,
     rules: [{ apiGroups: [""], resources: ["secrets"], operations: ["UPDATE"] }],
     validations: [
       {

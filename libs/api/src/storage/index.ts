@@ -4,7 +4,7 @@ export * from "./feature.ts";
 export * from "./memory.ts";
 export * from "./names.ts";
 export * from "./node.ts";
-export * from "./programs.ts";
+export * from "./binaries.ts";
 export * from "./secret.ts";
 export * from "./shared-filesystem.ts";
 export * from "./size.ts";

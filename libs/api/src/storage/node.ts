@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { DirectoriesStatus, HomeStatus } from "./directories.ts";
 import { AddedDiskStatus } from "./disks.ts";
-import { CephProgramsStatus, DaemonRestart } from "./programs.ts";
+import { CephBinariesStatus, DaemonRestart } from "./binaries.ts";
 import { FileSnapshotSchedule } from "./snapshots.ts";
 
 // These values end up in ceph.conf, in keyrings and in arguments, so their shapes are strict.
@@ -151,7 +151,7 @@ export const StorageNodeStatus = z.object({
     .optional()
     .describe("The node's Ceph storage daemon (OSD). Absent if it has none."),
   disks: z.array(AddedDiskStatus).optional().describe("Disks added with `cluster-os storage add-disk`."),
-  ceph: CephProgramsStatus.optional().describe(
+  ceph: CephBinariesStatus.optional().describe(
     "Ceph's installed version, and the daemons that must restart.",
   ),
   availableBytes: Bytes.optional().describe("Space that an OSD could get on this node."),

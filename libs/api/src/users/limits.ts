@@ -11,7 +11,7 @@ export const USER_LIMITS_ANNOTATION = "cluster-os.dev/default-limits";
 /** RBAC cannot restrict workspace-operator to users' namespaces. */
 export const USER_LIMITS_POLICY: readonly PlainObject[] = admissionPolicy({
   name: "cluster-os-user-limits",
-  who: `request.userInfo.username == "${WORKSPACE_OPERATOR_USER}"`,
+  matchCondition: `request.userInfo.username == "${WORKSPACE_OPERATOR_USER}"`,
   rules: [
     {
       apiGroups: [""],

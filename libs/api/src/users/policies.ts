@@ -27,7 +27,7 @@ const keepsAnnotations = (from: string, to: string): string =>
   `${from}.metadata.?annotations.orValue({}).all(key, key in ["${USER_UID_ANNOTATION}", "${USER_LIMITS_ANNOTATION}"] || ${to}.metadata.?annotations[?key] == ${from}.metadata.?annotations[?key])`;
 
 /** These apply to every requester, because controllers create pods on a user's behalf. */
-const IN_USER_NAMESPACES = { who: "true", namespaceLabel: USER_ACCESS_LABEL };
+const IN_USER_NAMESPACES = { matchCondition: "true", namespaceLabel: USER_ACCESS_LABEL };
 
 /** What neither RBAC nor Pod Security restricts in users' namespaces, and the limits of the operator that sets them up. */
 export const USER_POLICIES: readonly PlainObject[] = [
@@ -62,7 +62,7 @@ export const USER_POLICIES: readonly PlainObject[] = [
   }),
   ...admissionPolicy({
     name: "cluster-os-user-access",
-    who: `request.userInfo.username == "${WORKSPACE_OPERATOR_USER}"`,
+    matchCondition: `request.userInfo.username == "${WORKSPACE_OPERATOR_USER}"`,
     rules: [
       { apiGroups: [""], resources: ["namespaces", "serviceaccounts"], operations: ["CREATE", "DELETE"] },
       { apiGroups: [""], resources: ["namespaces"], operations: ["UPDATE"] },

@@ -114,7 +114,7 @@ export class PipSection {
     if (!isEditable) return upload ? undefined : `${absent}; ${SEND}`;
     const result = upload ? `${quote(path)} is installed as a copy` : `${absent}, so it is skipped`;
     this.#document.notes.push(
-      `${result}; to work on it, load the environment and run \`pip install -e .\` in its folder`,
+      `${result}; to work on it, load the environment and run \`pip install -e .\` in its directory`,
     );
     return undefined;
   }

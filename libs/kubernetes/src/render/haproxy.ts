@@ -25,8 +25,8 @@ export function balancedServers(servers: readonly ServerAddress[]): readonly Bal
  * pending, but new ones go to other servers once the response is `late`. A single failed check closes no connection.
  */
 export const CHECKS_MS = {
-  alone: { every: 1000, again: 500, answer: 3000 },
-  several: { every: 850, again: 400, late: 1500, answer: 3000 },
+  alone: { every: 1000, again: 500, response: 3000 },
+  several: { every: 850, again: 400, late: 1500, response: 3000 },
 } as const;
 const CONNECT_MS = 1000;
 
@@ -64,7 +64,7 @@ backend ${name}
 ${keepAlive}    # Check readiness, not just the port, so that a starting or stopping server gets no requests.
     option httpchk GET ${readyz}
     http-check expect status 200
-    timeout check ${time(CHECKS_MS[name].answer, timeouts)}
+    timeout check ${time(CHECKS_MS[name].response, timeouts)}
 ${balancedServers(servers)
   .filter((server) => server.backend === name)
   .map((server) => `    server ${server.name} ${serverArguments(server, timeouts)}\n`)

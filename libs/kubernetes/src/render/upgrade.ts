@@ -1,5 +1,5 @@
 import { Timeouts } from "@cluster-os/std";
-import type { UpgradePart } from "../distribution.ts";
+import type { UpgradeComponent } from "../distribution.ts";
 import { PATHS } from "../settings.ts";
 import { yamlDocuments } from "./document.ts";
 import { KUBEADM_API, kubeadmTimeouts } from "./kubeadm.ts";
@@ -10,8 +10,8 @@ import { KUBEADM_API, kubeadmTimeouts } from "./kubeadm.ts";
  */
 const UPGRADE_PHASES_SKIPPED = ["addon/coredns", "kubeconfig"];
 
-/** The phases that belong to only one part. */
-const UPGRADE_PHASES: Readonly<Record<UpgradePart, readonly string[]>> = {
+/** The phases that belong to only one component. */
+const UPGRADE_PHASES: Readonly<Record<UpgradeComponent, readonly string[]>> = {
   "control-plane": ["preflight", "control-plane", "addon/kube-proxy"],
   kubelet: ["kubelet-config", "post-upgrade"],
 };
@@ -38,10 +38,10 @@ const UPGRADE_CHECKS_IGNORED = [
  */
 export function renderUpgradeConfiguration(
   version: string,
-  part: UpgradePart,
+  component: UpgradeComponent,
   timeouts = Timeouts.DEFAULT,
 ): string {
-  const other = part === "kubelet" ? "control-plane" : "kubelet";
+  const other = component === "kubelet" ? "control-plane" : "kubelet";
   const both = {
     certificateRenewal: false,
     etcdUpgrade: true,

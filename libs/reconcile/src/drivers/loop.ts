@@ -6,7 +6,7 @@ import { anyOf, type Trigger } from "../trigger.ts";
 /** The default period. It leaves ten seconds to repair, within a minute, a change that no trigger reports. */
 export const RESYNC_MS = 50_000;
 
-/** The shortest pause before a triggered round. It merges bursts of events, and bounds a loop that triggers itself. */
+/** The shortest pause before a triggered pass. It merges bursts of events, and bounds a loop that triggers itself. */
 const TRIGGERED_PAUSE_MS = 100;
 
 /** A longer timeout overflows, and fires at once. */
@@ -17,11 +17,11 @@ export interface LoopSpec {
   /** What the loop reconciles, for the log: "mesh". */
   readonly name: string;
   /**
-   * One reconcile pass, called a round. It must be safe to run at any time, any number of times. It may return a period in
+   * Runs one reconcile pass. It must be safe to run at any time, any number of times. It may return a period in
    * milliseconds that replaces `everyMs` once.
    */
   readonly round: (signal: AbortSignal) => Promise<number | void>;
-  /** The events that start a round early. The loop subscribes before its first round, so it misses none. */
+  /** The events that start a pass early. The loop subscribes before its first pass, so it misses none. */
   readonly triggers?: readonly Trigger[];
   /** The period in milliseconds. Default: {@link RESYNC_MS}. */
   readonly everyMs?: number;
@@ -36,20 +36,20 @@ export interface LoopOptions extends LoopSpec {
 }
 
 /**
- * A level-triggered control loop for host daemons. Rounds never overlap, a failed round is retried with backoff, and an
- * event is never lost. The same error in consecutive rounds is logged once.
+ * A level-triggered control loop for host daemons. Passes never overlap, a failed pass is retried with backoff, and an
+ * event is never lost. The same error in consecutive passes is logged once.
  */
 export class Loop implements AsyncDisposable {
   readonly #options: LoopOptions;
   readonly #stopping = new AbortController();
   readonly #signal: AbortSignal;
-  /** Resolves when the loop has stopped and its last round has ended. */
+  /** Resolves when the loop has stopped and its last pass has ended. */
   readonly stopped: Promise<void>;
-  /** Set if a poke ("now") or a trigger ("soon") has arrived since the last round started. */
+  /** Set if a poke ("now") or a trigger ("soon") has arrived since the last pass started. */
   #requested: "now" | "soon" | undefined;
   #wake: () => void = () => {};
 
-  /** Starts the first round at once. The loop runs until it is disposed of, or `until` is aborted. */
+  /** Starts the first pass at once. The loop runs until it is disposed of, or `until` is aborted. */
   constructor(options: LoopOptions, until?: AbortSignal) {
     this.#options = options;
     this.#signal = until ? AbortSignal.any([this.#stopping.signal, until]) : this.#stopping.signal;
@@ -57,7 +57,7 @@ export class Loop implements AsyncDisposable {
     this.stopped = this.#run();
   }
 
-  /** Runs a round as soon as possible. Prefer {@link LoopSpec.triggers}, which keep the cause next to the loop. */
+  /** Runs a pass as soon as possible. Prefer {@link LoopSpec.triggers}, which keep the cause next to the loop. */
   poke(): void {
     this.#requested = "now";
     this.#wake();
@@ -126,7 +126,7 @@ export function repeat(options: Omit<LoopOptions, "pacing">, signal: AbortSignal
 }
 
 /**
- * A round that calls `act` only when the result of `observe` has changed.
+ * Returns a reconcile pass that calls `onChange` only when the result of `observe` has changed.
  * @deprecated Use the trigger `distinct`.
  */
 export function whenChanged(observe: () => unknown, onChange: () => void): () => Promise<void> {

@@ -1,6 +1,6 @@
 /** The SLURM commands for loans, and their output. */
 import type { SlurmNodeSettings } from "@cluster-os/api";
-import { SlurmAnswerError } from "../command-output.ts";
+import { SlurmOutputError } from "../command-output.ts";
 import type { JobRequest, LendAction, LendingState, LoanJob, NodeAllocation } from "./lend.ts";
 
 export type Command = readonly [program: string, ...args: string[]];
@@ -31,7 +31,7 @@ export function parseAllocation(
 ): NodeAllocation | undefined {
   const [, cpus, memoryMib, state] =
     / CPUAlloc=(\d+) .*? AllocMem=(\d+) .*? State=(\S+)/.exec(nodeText) ?? [];
-  if (state === undefined) throw new SlurmAnswerError("cannot parse the output of scontrol show node");
+  if (state === undefined) throw new SlurmOutputError("cannot parse the output of scontrol show node");
   if (/\b(DOWN|UNKNOWN|NOT_RESPONDING)\b/.test(state)) return undefined;
   return {
     cpus: Number(cpus),
@@ -44,7 +44,7 @@ export function parseAllocation(
 function parseLoanJob(node: string, line: string): LoanJob {
   const [id = "", state, nodes, memory = "", time, priority, reason] = line.split("|");
   if (!/^\d+$/.test(id) || reason === undefined)
-    throw new SlurmAnswerError("cannot parse a job in the output of squeue");
+    throw new SlurmOutputError("cannot parse a job in the output of squeue");
   const [, amount = "0", unit = ""] = /^(\d+)([MGT]?)$/.exec(memory) ?? [];
   const isPending = state === "PENDING";
   const isUsable = isPending ? priority !== "0" : nodes === node;

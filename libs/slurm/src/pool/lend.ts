@@ -146,7 +146,7 @@ function planJobs(
 ): readonly LendAction[] {
   const heldMib = sum(loans.filter(({ hasStarted }) => hasStarted));
   // Loans must not keep a drain from completing. Their next jobs wait in the queue until the node is resumed.
-  const endsJobs = allocation.isDrained && allocation.memoryMib <= heldMib;
+  const cancelsJobs = allocation.isDrained && allocation.memoryMib <= heldMib;
   const actions = loans.flatMap((record): readonly LendAction[] => {
     const { id, memoryMib } = record;
     const listed = placeholder?.ledger.loans.find((loan) => loan.id === id);
@@ -157,7 +157,7 @@ function planJobs(
     const job = jobOf(record, allocation);
     if (!job && !listed && !isOwed) return [];
     if (!job) return [{ kind: "submit", loan: dropsOwner ? { ...loan, owner: undefined } : loan }];
-    if (job.state === "pending" ? dropsOwner : endsJobs) return [{ kind: "cancel", job: job.id }];
+    if (job.state === "pending" ? dropsOwner : cancelsJobs) return [{ kind: "cancel", job: job.id }];
     return adjustments(job, isOwed, listed?.cpus === 0).map((kind) => ({ kind, job: job.id }));
   });
   const strays = allocation.jobs.filter(({ id }) => !loans.some(({ job }) => job === id));

@@ -1,6 +1,6 @@
 /** Determines which jobs slurmctld has saved. */
 import type { SkippedIds } from "@cluster-os/api";
-import { SlurmAnswerError } from "../command-output.ts";
+import { SlurmOutputError } from "../command-output.ts";
 
 export const JOB_STATE_HEADER_BYTES = 35;
 
@@ -24,7 +24,7 @@ export function parseSubmitTimes(text: string): ReadonlyMap<number, number> {
   const times = new Map<number, number>();
   for (const line of text.split("\n").filter(Boolean)) {
     const [, id, seconds, restarts] = /^(\d+)\|(\d+)\|(\d+)\|$/.exec(line) ?? [];
-    if (id === undefined) throw new SlurmAnswerError("cannot parse a job in the output of squeue");
+    if (id === undefined) throw new SlurmOutputError("cannot parse a job in the output of squeue");
     const time = restarts === "0" ? Number(seconds) * 1000 : 0;
     times.set(Number(id), Math.min(time, times.get(Number(id)) ?? Infinity));
   }

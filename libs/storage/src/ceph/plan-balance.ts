@@ -9,7 +9,7 @@ const TIB = 2 ** 40;
 /** An OSD sets its first weight with this precision. */
 const WEIGHT_STEP = 0.0001;
 /** Each command waits for a new OSD map, and the leader does not report meanwhile. */
-const MOVES_PER_ROUND = 8;
+const MOVES_PER_PASS = 8;
 
 export function planBalance(ceph: CephSnapshot, osds: readonly OsdView[]): CephCommand[] {
   const pool = dataPoolOf(ceph);
@@ -40,7 +40,7 @@ export function planBalance(ceph: CephSnapshot, osds: readonly OsdView[]): CephC
   return ceph.osdMap.pools
     .filter(({ size }) => size === replicas)
     .flatMap((one) => planMoves(ceph, one, holders))
-    .slice(0, MOVES_PER_ROUND);
+    .slice(0, MOVES_PER_PASS);
 }
 
 function differs(actual: number, desired: number): boolean {
@@ -90,7 +90,7 @@ function planMoves(
   );
   const surplusOf = (osd: PlacedOsd): number => surplus.get(osd) ?? 0;
   const commands: CephCommand[] = [];
-  while (commands.length < MOVES_PER_ROUND) {
+  while (commands.length < MOVES_PER_PASS) {
     const move = nextMove(groups, osds, surplusOf);
     if (move === undefined) break;
     const { group, from, to } = move;

@@ -21,7 +21,7 @@ export interface TakeoverObserved {
 
 export interface TakeoverPlan {
   readonly isRebuilt: boolean;
-  /** The nodes that are given up. */
+  /** The nodes that are abandoned. */
   readonly lost: readonly string[];
 }
 

@@ -9,7 +9,7 @@ import { Timeouts } from "@cluster-os/std";
 import type { StorageNode } from "./node.ts";
 import type { PlacementInput } from "./placement.ts";
 import { actsAsMonitor, isStoring, type PlacementState } from "./state.ts";
-import { advanceTimers, hasHeldFor, type Timers } from "./timers.ts";
+import { advanceTimers, hasLastedFor, type Timers } from "./timers.ts";
 
 /** The operator reconciles every few seconds. A longer gap means that it could not reach the API. */
 const MAX_GAP_MS = 30_000;
@@ -53,7 +53,7 @@ export function observe(input: PlacementInput): Observations {
     report,
     node: (name) => nodes.get(name),
     hasLasted: (fact, name, durationMs = graceMs(fact, name)) =>
-      hasHeldFor(timers, `${fact} ${name}`, durationMs),
+      hasLastedFor(timers, `${fact} ${name}`, durationMs),
   };
 }
 

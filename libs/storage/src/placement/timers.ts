@@ -23,7 +23,7 @@ export function advanceTimers(
   return { observedAt: now, since: new Map(since) };
 }
 
-export function hasHeldFor(timers: Timers, fact: string, durationMs: number): boolean {
+export function hasLastedFor(timers: Timers, fact: string, durationMs: number): boolean {
   const since = timers.since.get(fact);
   return since !== undefined && (timers.observedAt ?? since) - since >= durationMs;
 }

@@ -33,6 +33,6 @@ export function statusEvents(
 function restartEvents(previous: Condition | undefined, reason: string, note: string): PlacementEvent[] {
   if (previous?.reason === reason) return [];
   if (reason === "Stuck") return [{ type: "Warning", reason: "DaemonRestartStuck", note }];
-  const hasEnded = reason === "Current" && previous?.status === "False";
-  return hasEnded ? [{ type: "Normal", reason: "DaemonsRestarted", note }] : [];
+  const hasFinished = reason === "Current" && previous?.status === "False";
+  return hasFinished ? [{ type: "Normal", reason: "DaemonsRestarted", note }] : [];
 }

@@ -88,9 +88,11 @@ export function planRestarts({ state, nodes, status, pause, wallTime }: Restarts
   const absent = servers.filter(({ node }) => !isReporting(node));
   if (absent.length > 0)
     return wait(`these storage nodes are down or not reporting: ${listNames(absent)}; bring them back`);
-  const silent = servers.filter(({ ceph }) => ceph === undefined);
-  if (silent.length > 0)
-    return wait(`these nodes do not report their version: ${listNames(silent)}; upgrade Cluster-OS on them`);
+  const unreported = servers.filter(({ ceph }) => ceph === undefined);
+  if (unreported.length > 0)
+    return wait(
+      `these nodes do not report their version: ${listNames(unreported)}; upgrade Cluster-OS on them`,
+    );
   const installed = next.ceph?.installed;
   if (installed === undefined || servers.some(({ ceph }) => ceph?.installed !== installed)) {
     const versions = [...Map.groupBy(servers, ({ ceph }) => ceph?.installed ?? "an incomplete installation")];

@@ -81,7 +81,7 @@ export class SizedCluster {
   }
 
   balance(): this {
-    for (let round = 0; round < 100; round++) {
+    for (let pass = 0; pass < 100; pass++) {
       const moves = this.plan(/^osd pg-upmap/).map((line) => line.split(" "));
       if (moves.length === 0) return this;
       for (const [, , pgid, ids] of moves) {

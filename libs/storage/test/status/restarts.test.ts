@@ -1,4 +1,4 @@
-import { findCondition, type CephProgramsStatus, type OutdatedDaemon } from "@cluster-os/api";
+import { findCondition, type CephBinariesStatus, type OutdatedDaemon } from "@cluster-os/api";
 import { expect } from "chai";
 import { UPGRADE_ORDER } from "../../src/ceph/index.ts";
 import type { StorageNode } from "../../src/placement/index.ts";
@@ -8,7 +8,7 @@ import { Model } from "../placement/model.ts";
 /** A settled cluster whose nodes have all installed version 2, and run version 1. */
 class Upgraded {
   readonly model: Model;
-  readonly programs = new Map<string, CephProgramsStatus | undefined>();
+  readonly programs = new Map<string, CephBinariesStatus | undefined>();
   pause: string | undefined;
 
   constructor(names: string) {
@@ -21,7 +21,7 @@ class Upgraded {
     }
   }
 
-  report(name: string, change: Partial<CephProgramsStatus>): this {
+  report(name: string, change: Partial<CephBinariesStatus>): this {
     this.programs.set(name, { outdated: [], ...this.programs.get(name), ...change });
     return this;
   }

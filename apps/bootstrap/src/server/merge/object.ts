@@ -2,15 +2,15 @@ import { MergeDecision } from "@cluster-os/admission";
 import {
   ABANDONED_ANNOTATION,
   MANAGED_BY,
-  MERGER_FROZEN_LABEL,
-  MERGER_OBJECT,
+  MERGE_FROZEN_LABEL,
+  MERGE_OBJECT,
   NAMESPACE,
 } from "@cluster-os/api";
 import { isFrozenBy, type StoredMergeState } from "@cluster-os/formation";
 import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/kube";
 import { createOnce } from "../kube.ts";
 
-const NAME = { name: MERGER_OBJECT, namespace: NAMESPACE };
+const NAME = { name: MERGE_OBJECT, namespace: NAMESPACE };
 
 /** The ConfigMap that stores the merge decision. Every write is conditional on the resource version that was read. */
 export class MergeStateObject {
@@ -28,7 +28,7 @@ export class MergeStateObject {
       await createOnce(this.#kube, toObject(undefined, {}));
       found = await this.#kube.find(RESOURCES.configMap, NAME);
     }
-    if (!found) throw new Error(`${MERGER_OBJECT} is missing although it was just created`);
+    if (!found) throw new Error(`${MERGE_OBJECT} is missing although it was just created`);
     this.#read = found;
     return {
       decision: MergeDecision.safeParse(found.data).data,
@@ -55,7 +55,7 @@ function toObject(
   decision: MergeDecision | undefined,
   { labels = {}, annotations = {}, ...metadata }: Partial<ConfigMap["metadata"]>,
 ): ConfigMap {
-  const { [MERGER_FROZEN_LABEL]: _label, ...others } = labels;
+  const { [MERGE_FROZEN_LABEL]: _label, ...others } = labels;
   const { [ABANDONED_ANNOTATION]: _request, ...otherAnnotations } = annotations;
   const isFrozen = isFrozenBy(decision);
   return {
@@ -64,7 +64,7 @@ function toObject(
     metadata: {
       ...metadata,
       ...NAME,
-      labels: { ...others, ...MANAGED_BY, ...(isFrozen && { [MERGER_FROZEN_LABEL]: "true" }) },
+      labels: { ...others, ...MANAGED_BY, ...(isFrozen && { [MERGE_FROZEN_LABEL]: "true" }) },
       annotations: isFrozen ? annotations : otherAnnotations,
     },
     data: { ...decision },

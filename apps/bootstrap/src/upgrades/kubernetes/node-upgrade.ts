@@ -1,6 +1,6 @@
 import { UpgradeOrder, type UpgradeProgress } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
-import type { Distribution, UpgradePart } from "@cluster-os/kubernetes";
+import type { Distribution, UpgradeComponent } from "@cluster-os/kubernetes";
 import { distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
 import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
@@ -43,7 +43,12 @@ type Part = UpgradeOrder["part"];
 /** The step in progress, or its failure. Success is not stored, because the installed versions show it. */
 type Stage =
   | { readonly kind: "preparing"; readonly what: string }
-  | { readonly kind: "prepared"; readonly part: UpgradePart; readonly tries: number; readonly what: string }
+  | {
+      readonly kind: "prepared";
+      readonly part: UpgradeComponent;
+      readonly tries: number;
+      readonly what: string;
+    }
   | { readonly kind: "failed"; readonly why: string; readonly requestId: string };
 
 /** Upgrades this node's Kubernetes one component at a time, as the leader orders. */
@@ -183,7 +188,12 @@ export class KubernetesNodeUpgrade {
     this.#loaded = version;
   }
 
-  async #upgrade(part: UpgradePart, tries: number, isServer: boolean, signal: AbortSignal): Promise<void> {
+  async #upgrade(
+    part: UpgradeComponent,
+    tries: number,
+    isServer: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { distribution, clock, step, slot, logger } = this.#options;
     logger.info("upgrading Kubernetes on this node", { part, version: this.#version });
     const renewLock = (): void => void slot.take().catch(() => undefined);

@@ -17,7 +17,7 @@ import { headingOf, namedBackup, predecessorBackup, type Choice } from "./choose
 import {
   download,
   measure,
-  place,
+  moveIntoPlace,
   readState,
   requireSpace,
   sizeText,
@@ -61,7 +61,7 @@ export async function restoreCluster(session: Session, choice: Choice): Promise<
   await workspace.start(backup.id);
   await download(session, workspace, selection, uids);
   await workspace.once("place", async () => {
-    for (const tree of TREES) await place(session, join(workspace.files, tree), tree, true);
+    for (const tree of TREES) await moveIntoPlace(session, join(workspace.files, tree), tree, true);
     progress.step("restored the files");
   });
   const problems: string[] = [];

@@ -23,7 +23,7 @@ export async function restore(args: readonly string[], context: Context): Promis
   const { values, positionals } = parseWords(args, OPTIONS, { names: ["PATH"], optional: 1 });
   const [path] = positionals;
   if (path === undefined && values.to !== undefined) throw new UsageError("--to needs the PATH to restore");
-  for (const given of [path, values.to]) if (given !== undefined) sharedPathOf(given);
+  for (const argument of [path, values.to]) if (argument !== undefined) sharedPathOf(argument);
   const server = await Server.find(context);
   await using repository = await openRepository(server);
   if (!existsSync(join(STORAGE_MOUNT_POINT, "system")))

@@ -91,7 +91,7 @@ export function uidArguments(uids: readonly UidChange[]): readonly string[] {
 }
 
 /** Moves a downloaded entry to `target`, which is relative to the root of the shared file system. */
-export async function place(
+export async function moveIntoPlace(
   { libexec, root, progress }: Session,
   source: string,
   target: string,

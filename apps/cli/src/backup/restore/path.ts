@@ -3,7 +3,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { STORAGE_MOUNT_POINT, VOLUMES_DIRECTORY } from "@cluster-os/api";
 import { UsageError } from "../../command.ts";
 import { headingOf, namedBackup, newestBackup, type Choice } from "./choose.ts";
-import { download, measure, place, readState, requireSpace, sizeText } from "./download.ts";
+import { download, measure, moveIntoPlace, readState, requireSpace, sizeText } from "./download.ts";
 import { runTool, type Session } from "./session.ts";
 import { reserveUids } from "./uids.ts";
 import { Workspace } from "./workspace.ts";
@@ -55,7 +55,7 @@ export async function restorePath(
   await workspace.start(backup.id);
   await download(session, workspace, selection, uids);
   await workspace.once("place", () =>
-    place(session, join(workspace.files, basename(source)), target, exists),
+    moveIntoPlace(session, join(workspace.files, basename(source)), target, exists),
   );
   await workspace.remove();
   session.progress.step(`restored ${to}`);

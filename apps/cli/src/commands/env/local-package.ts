@@ -1,4 +1,4 @@
-/** A wheel, source archive or project folder on this computer, as the file that the builder gets. */
+/** A wheel, source archive or project directory on this computer, as the file that the builder gets. */
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync } from "node:fs";
 import { realpath, stat } from "node:fs/promises";

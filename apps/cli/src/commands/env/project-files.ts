@@ -29,7 +29,7 @@ interface Rules {
   readonly patterns: Ignore;
 }
 
-/** Paths are relative to the project's folder. */
+/** Paths are relative to the project's directory. */
 interface Project {
   /** With their sizes. */
   readonly files: Map<string, number>;

@@ -62,8 +62,8 @@ function chainsOf(entries: readonly Entry[], program: string): readonly ForeignC
   return entries.flatMap(({ chain: base }) => {
     if (base?.hook === undefined || base.type !== "filter" || OWN_TABLE.test(base.table)) return [];
     const related = entries.filter(({ chain, rule, set }) => {
-      const place = chain ?? rule ?? set;
-      if (place?.family !== base.family || place.table !== base.table) return false;
+      const object = chain ?? rule ?? set;
+      if (object?.family !== base.family || object.table !== base.table) return false;
       return chain ? chain === base || chain.hook === undefined : !OWN_CHAIN.test(rule?.chain ?? "");
     });
     const names = related.flatMap(({ chain }) => chain?.name ?? []);

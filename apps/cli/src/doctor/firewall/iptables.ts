@@ -4,17 +4,17 @@
  */
 
 export interface Entry {
-  readonly chain?: Place & {
+  readonly chain?: TableRef & {
     readonly name: string;
     readonly hook?: string;
     readonly type?: string;
     readonly policy?: string;
   };
-  readonly rule?: Place & { readonly chain: string; readonly expr?: readonly object[] };
-  readonly set?: Place;
+  readonly rule?: TableRef & { readonly chain: string; readonly expr?: readonly object[] };
+  readonly set?: TableRef;
 }
 
-interface Place {
+interface TableRef {
   readonly family: string;
   readonly table: string;
 }
@@ -24,11 +24,11 @@ const UNKNOWN = { xt: null };
 const NEVER = match({ meta: { key: "nfproto" } }, "none");
 
 export function translateIptables(text: string, family: "ip" | "ip6"): readonly Entry[] {
-  const place = { family, table: "filter" };
+  const tableRef = { family, table: "filter" };
   const chains = [...text.matchAll(/^:(\S+) (\S+)/gm)].map(([, name = "", policy = ""]) =>
     policy === "-"
-      ? { ...place, name }
-      : { ...place, name, type: "filter", hook: name.toLowerCase(), policy: policy.toLowerCase() },
+      ? { ...tableRef, name }
+      : { ...tableRef, name, type: "filter", hook: name.toLowerCase(), policy: policy.toLowerCase() },
   );
   const names = chains.map(({ name }) => name);
   const rules = [...text.matchAll(/^-A (\S+)(.*)$/gm)].map(([, chain = "", rest = ""]) => {
@@ -43,7 +43,7 @@ export function translateIptables(text: string, family: "ip" | "ip6"): readonly 
       }
       expr.push(...conditionOf(option, value.trim(), not === undefined ? "==" : "!=", family));
     }
-    return { ...place, chain, expr };
+    return { ...tableRef, chain, expr };
   });
   return [...chains.map((chain) => ({ chain })), ...rules.map((rule) => ({ rule }))];
 }

@@ -18,7 +18,7 @@ export const info: LabCommand = {
     if (machines.length === 0) throw new CommandError("the lab is down", { hint: `${context.program} up` });
     for (const machine of machines) {
       context.stdout.write(`${machine.name}\n`);
-      for (const { name, value } of await machine.places())
+      for (const { name, value } of await machine.resources())
         context.stdout.write(`  ${`${name}:`.padEnd(11)} ${value}\n`);
     }
     return 0;

@@ -116,7 +116,7 @@ class RealLabMachine implements LabMachine {
     return (await this.#machine.status()).fault;
   }
 
-  places(): Promise<readonly MachineResource[]> {
+  resources(): Promise<readonly MachineResource[]> {
     return this.#machine.places();
   }
 

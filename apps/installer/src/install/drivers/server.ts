@@ -9,7 +9,7 @@ import { z } from "zod";
 import { InstallError, messageOf } from "../error.ts";
 import { configFromServer } from "../network-boot.ts";
 
-const SILENCE_MS = 120_000;
+const IDLE_TIMEOUT_MS = 120_000;
 const MAX_DOCUMENT_BYTES = 4 * MIB;
 
 const ServedPackage = z.object({
@@ -28,7 +28,7 @@ export function fetchSettings(server: string): Promise<string> {
   );
 }
 
-/** The packages that the cluster has been upgraded to since the stick was made. */
+/** The packages that the cluster has been upgraded to since the stick was written. */
 export function fetchPackageList(server: string): Promise<readonly ServedPackage[]> {
   return download(`${server}/packages.json`, async (response) => {
     if (response.statusCode === 404) return [];
@@ -59,8 +59,10 @@ async function download<T>(url: string, read: (response: IncomingMessage) => Pro
   let response: IncomingMessage | undefined;
   try {
     response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = get(url, { agent: false, timeout: SILENCE_MS }, resolve);
-      request.on("error", reject).on("timeout", () => request.destroy(new Error("the node does not answer")));
+      const request = get(url, { agent: false, timeout: IDLE_TIMEOUT_MS }, resolve);
+      request
+        .on("error", reject)
+        .on("timeout", () => request.destroy(new Error("the node does not respond")));
     });
     return await read(response);
   } catch (error) {
@@ -74,7 +76,7 @@ async function download<T>(url: string, read: (response: IncomingMessage) => Pro
 }
 
 async function* bodyOf(response: IncomingMessage, maxBytes: number): AsyncGenerator<Buffer> {
-  if (response.statusCode !== 200) throw new Error(`the node answered with status ${response.statusCode}`);
+  if (response.statusCode !== 200) throw new Error(`the node responded with status ${response.statusCode}`);
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;

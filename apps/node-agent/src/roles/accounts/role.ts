@@ -35,7 +35,7 @@ export interface AccountsHost {
   /** Fires when the accounts, the SSH keys or the location of the homes may have changed. */
   readonly changed: Trigger;
   observe(): Promise<ObservedAccounts>;
-  act(action: AccountAction): Promise<void>;
+  execute(action: AccountAction): Promise<void>;
   changeGroup(action: GroupAction): Promise<unknown>;
   writeRootKeys(keys: readonly string[]): Promise<void>;
   /** Creates the missing local homes. Resolves to false if that has to be repeated later. */
@@ -90,7 +90,7 @@ export class AccountsRole implements NodeRole {
       slurmCluster.value?.spec,
     ]);
     const triggers = [secret.changed, specChanged, membership.changed, throttled(host.changed, RETRY_MS)];
-    return [{ name: "accounts", triggers, round: (signal) => this.round(signal) }];
+    return [{ name: "accounts", triggers, round: (signal) => this.reconcile(signal) }];
   }
 
   status(): RoleStatus | undefined {
@@ -109,7 +109,7 @@ export class AccountsRole implements NodeRole {
     return Promise.resolve();
   }
 
-  async round(signal: AbortSignal): Promise<number | undefined> {
+  async reconcile(signal: AbortSignal): Promise<number | undefined> {
     const { secret, slurmCluster, membership, logger } = this.#options;
     if (![secret, slurmCluster].every(({ hasSynced, isDenied }) => hasSynced || isDenied)) return;
     const isOutsideSlurm = await membership.isOutside(slurmCluster.value, signal);
@@ -184,7 +184,7 @@ export class AccountsRole implements NodeRole {
       signal.throwIfAborted();
       if (problems.some(({ user }) => user === name)) continue;
       try {
-        await host.act(action);
+        await host.execute(action);
         logger.info("changed an account", { action: kind, user: name });
       } catch (error) {
         const message = `user ${name}: ${kind} failed: ${describeError(error)}`;

@@ -47,8 +47,8 @@ export class Announcer {
   }
 
   /** `spec` is undefined while this node's front door is closed. Returns the pause before the next pass, if one is needed. */
-  async round(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
-    await this.#reconcile(spec, signal);
+  async reconcile(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
+    await this.#sync(spec, signal);
     const candidates = spec?.announcers.map(({ name }) => name) ?? [];
     const { mdns } = this.#status;
     if (this.#name === undefined || !candidates.includes(this.#name))
@@ -56,7 +56,7 @@ export class Announcer {
     return candidates.length === 1 && mdns === "Announcing" ? CHECK_MS : PROBE_MS;
   }
 
-  async #reconcile(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<void> {
+  async #sync(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<void> {
     const { clock, logger, timeouts } = this.#context;
     const elected = spec !== undefined && isElected(await this.#probeCandidates(spec, signal));
     const unit = await this.#host.unitState(MDNS_UNIT, signal);

@@ -41,15 +41,15 @@ export class Door {
   }
 
   /** Returns the pause before the next pass if haproxy has failed or a port is in use. */
-  async round(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
+  async reconcile(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
     try {
-      return await this.#reconcile(spec, signal);
+      return await this.#sync(spec, signal);
     } finally {
       this.#passes.notify();
     }
   }
 
-  async #reconcile(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
+  async #sync(spec: FrontDoorSpec | undefined, signal: AbortSignal): Promise<number | undefined> {
     const host = this.#host;
     const unit = await host.unitState(FRONT_DOOR_UNIT, signal);
     const running = parseRunningFrontDoor(await host.read(RUNNING));

@@ -55,7 +55,7 @@ export class JupyterRole implements NodeRole {
     const avahiChanged = throttled(host.unitChanged(MDNS_UNIT), RESTART_MS);
     return [
       loop("front-door", [throttled(door.hostChanged, RESTART_MS)], (signal) =>
-        door.round(this.#spec(), signal),
+        door.reconcile(this.#spec(), signal),
       ),
       // The probes keep their rate however long they take, which the timing of the election relies on.
       {
@@ -83,7 +83,7 @@ export class JupyterRole implements NodeRole {
 
   async #announce(signal: AbortSignal): Promise<number | undefined> {
     const state = this.#door.status?.frontDoor;
-    return state && this.#announcer.round(state === "Serving" ? this.#spec() : undefined, signal);
+    return state && this.#announcer.reconcile(state === "Serving" ? this.#spec() : undefined, signal);
   }
 
   async #writeConsole(): Promise<void> {

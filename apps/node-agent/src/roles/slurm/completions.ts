@@ -8,7 +8,7 @@ const PARTS = 32;
 
 export interface CompletionsPlan {
   /** The new name of the current part. */
-  readonly aside: string;
+  readonly rotateTo: string;
   /** The rotated parts to delete. */
   readonly remove: readonly string[];
 }
@@ -19,7 +19,7 @@ export function planCompletions(names: readonly string[], bytes: number): Comple
   const parts = names.filter(isPart).sort();
   const last = Number(parts.at(-1)?.slice(COMPLETIONS.length + 1) ?? 0);
   const rotatedName = `${COMPLETIONS}.${String(last + 1).padStart(8, "0")}`;
-  return { aside: rotatedName, remove: [...parts, rotatedName].slice(0, -PARTS) };
+  return { rotateTo: rotatedName, remove: [...parts, rotatedName].slice(0, -PARTS) };
 }
 
 /** Whether slurmctld still writes to the last rotated part, because the signal to reopen the log was not sent or was missed. */

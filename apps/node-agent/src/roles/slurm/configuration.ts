@@ -76,8 +76,8 @@ export function reloadResult(
   pid: number,
   hasResponded: boolean,
   now: FencerStatus | undefined,
-): "taken" | "refused" | undefined {
+): "taken" | "rejected" | undefined {
   if (now?.pid === pid) return hasResponded ? "taken" : undefined;
   const { code = 0, signal = 0 } = now?.lastExit ?? {};
-  return code !== 0 || ![0, SIGKILL, SIGTERM].includes(signal) ? "refused" : undefined;
+  return code !== 0 || ![0, SIGKILL, SIGTERM].includes(signal) ? "rejected" : undefined;
 }

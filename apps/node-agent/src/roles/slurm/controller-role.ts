@@ -176,7 +176,7 @@ export class ControllerRole {
         ...why,
       });
       try {
-        await this.#act(action, kube, state, signal);
+        await this.#execute(action, kube, state, signal);
       } catch (error) {
         signal.throwIfAborted();
         logger.warn("cannot apply a change to the SLURM controller", { error: describeError(error) });
@@ -271,7 +271,7 @@ export class ControllerRole {
     await driver.extend(this.#ranIn, deadline, signal);
   }
 
-  async #act(
+  async #execute(
     action: ControllerAction,
     kube: SlurmKube,
     state: SlurmState,
@@ -286,15 +286,16 @@ export class ControllerRole {
       case "release-state":
         return state.release();
       case "give-lease-back":
-        return kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds: "given back" }, signal);
+        return kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds: "release" }, signal);
       case "stop-controller":
         // The majority must not extend the deadline from here on.
         this.#ranIn = undefined;
         await driver.applyControllerAction(action, signal);
         return;
       default: {
-        const refused = await driver.applyControllerAction(action, signal);
-        if (refused !== undefined) logger.warn("slurmctld rejected the configuration", { refused });
+        const rejection = await driver.applyControllerAction(action, signal);
+        if (rejection !== undefined)
+          logger.warn("slurmctld rejected the configuration", { refused: rejection });
       }
     }
   }

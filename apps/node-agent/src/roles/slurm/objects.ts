@@ -22,8 +22,8 @@ export interface SlurmObjects {
 export interface Renewal {
   /** Informational only. */
   readonly wallTimeMs: number;
-  /** The duration of the Lease from now on. "given back" releases it. */
-  readonly leaseSeconds: number | "given back";
+  /** The duration of the Lease from now on, or "release" to clear its holder. */
+  readonly leaseSeconds: number | "release";
 }
 
 /** SLURM's part of the Kubernetes API. */

@@ -67,9 +67,9 @@ export function planSlurm(
   if (!desired) return { actions: stopAll(observed), problems: [] };
   const { units, hosts, redirectProblem, waitingFor = [] } = observed;
   const signer = planSigner(observed, desired, wallTimeMs);
-  const isHeld = waitingFor.length > 0 && !isUp(units["slurmd.service"]);
+  const isBlocked = waitingFor.length > 0 && !isUp(units["slurmd.service"]);
   const awaited = waitingFor.map((role) => (role === "slurm" ? "placeholder pod" : role));
-  const problems = isHeld ? [`slurmd waits for the node's ${awaited.join(" and ")} to be set up`] : [];
+  const problems = isBlocked ? [`slurmd waits for the node's ${awaited.join(" and ")} to be set up`] : [];
   const names = withSlurmNames(hosts, desired.controllerAddress);
   const environment = slurmdEnvironment(desired.nodeName, desired.settings, desired.auth);
   const isNewEnvironment = environment !== observed.environment;
@@ -80,7 +80,7 @@ export function planSlurm(
       ...planRedirection(observed, desired),
       ...(isNewEnvironment ? [{ kind: "write-environment", text: environment } as const] : []),
       ...planLimits(observed, desired),
-      ...(isHeld
+      ...(isBlocked
         ? []
         : planSlurmd(
             units["slurmd.service"],

@@ -33,7 +33,7 @@ export interface SlurmDriver extends ControllerDriver, SlurmQueries {
   observe(signal: AbortSignal): Promise<SlurmObserved>;
   /** Drops the cached observations whose changes cause no event. */
   invalidate?(): void;
-  act(action: SlurmAction, signal: AbortSignal): Promise<void>;
+  execute(action: SlurmAction, signal: AbortSignal): Promise<void>;
   /** Publishes the jobs' GPUs to the device plugin for pods. */
   publishGpus?(files: readonly string[] | undefined): Promise<void>;
   /** Blocks new connections to slurmctld on `network` until the result is disposed of. */
@@ -288,7 +288,7 @@ export class SlurmRole {
     for (const action of actions) {
       logger.info("applying a SLURM change", { [CHANGE_FIELD]: "slurm", ...describeAction(action) });
       try {
-        await driver.act(action, signal);
+        await driver.execute(action, signal);
       } catch (error) {
         signal.throwIfAborted();
         failures.push(describeError(error));

@@ -26,7 +26,7 @@ import type { ReportFile, StorageFiles } from "./files.ts";
 
 /** storage-agent replaces its report at least every 15 seconds. */
 const STALE_MS = 60_000;
-/** How often a report about the whole cluster is offered again while it is held back. */
+/** How often a report about the whole cluster is offered again while it is deferred. */
 const REPUBLISH_MS = 5000;
 
 const readSpec = parsedOnce((secret: Secret) => readStorageSecret(secret, StorageNodeSpec));
@@ -147,8 +147,8 @@ export class StorageRole implements NodeRole {
       }),
     };
     this.#published = nextPublished(this.#published, status, this.#context.clock.now());
-    const isHeldBack = !isDeepStrictEqual(this.#published.status, status);
-    return isHeldBack && (status.cluster ?? status.directories) ? Math.min(nextMs, REPUBLISH_MS) : nextMs;
+    const isDeferred = !isDeepStrictEqual(this.#published.status, status);
+    return isDeferred && (status.cluster ?? status.directories) ? Math.min(nextMs, REPUBLISH_MS) : nextMs;
   }
 
   /** For how much longer the report counts as current. Negative once it is stale. */

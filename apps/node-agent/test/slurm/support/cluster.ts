@@ -114,7 +114,7 @@ export class Cluster implements AsyncDisposable {
       renewController: async ({ leaseSeconds }: Renewal): Promise<void> => {
         if (this.isApiDown) throw new Error("connection refused");
         if (this.lease.holder !== name) throw new Error("another writer changed the Lease");
-        if (leaseSeconds !== "given back") {
+        if (leaseSeconds !== "release") {
           this.lease = { ...this.lease, leaseSeconds };
           return;
         }

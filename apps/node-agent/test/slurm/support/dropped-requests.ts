@@ -65,7 +65,7 @@ async function startSlurmctld(): Promise<void> {
 }
 
 /** Runs one reconcile pass of node-agent. Resolves with whether it had work to do. */
-async function round(desired: SlurmConfig): Promise<boolean> {
+async function reconcile(desired: SlurmConfig): Promise<boolean> {
   const state = pid === 0 ? "waiting" : "running";
   const observed = { ...(await observeConfiguration()), fencer: fencer({ pid, state }) };
   const [action] = planConfig(observed, desired, "leads");
@@ -74,7 +74,7 @@ async function round(desired: SlurmConfig): Promise<boolean> {
 }
 
 async function settle(desired: SlurmConfig): Promise<void> {
-  while (await round(desired)) signal.throwIfAborted();
+  while (await reconcile(desired)) signal.throwIfAborted();
 }
 
 async function dropping(what: "reconfigure" | "signal", action: () => Promise<unknown>): Promise<void> {
@@ -96,20 +96,25 @@ await settle(first);
 await startSlurmctld();
 await settle(first);
 // slurmctld loads it late, after the request has timed out.
-await dropping("reconfigure", () => round(second));
+await dropping("reconfigure", () => reconcile(second));
 await scontrol(["reconfigure"], timeouts, signal);
 const late = await killWait();
-await dropping("reconfigure", () => round(first));
+await dropping("reconfigure", () => reconcile(first));
 await settle(first);
 const afterwards = await killWait();
 
 await appendFile(`${SLURM_PATHS.state}/completions`, "x".repeat(200_000));
 await dropping("signal", () => rotateCompletions(timeouts, signal));
-const aside = await readdir(SLURM_PATHS.state);
+const files = await readdir(SLURM_PATHS.state);
 await rotateCompletions(timeouts, signal);
 const exists = async () => (await readdir(SLURM_PATHS.state)).includes("completions");
 const isNew = await waitFor(exists, { what: "a new file", timeoutMs: 5000, signal }).catch(() => false);
 console.log(
-  JSON.stringify({ late, afterwards, aside: aside.filter((name) => name.startsWith("completions")), isNew }),
+  JSON.stringify({
+    late,
+    afterwards,
+    rotated: files.filter((name) => name.startsWith("completions")),
+    isNew,
+  }),
 );
 process.exit();

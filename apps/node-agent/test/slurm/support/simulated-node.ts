@@ -88,7 +88,7 @@ export class SimulatedNode implements SlurmDriver {
       cpuCount: 4,
     };
   }
-  async act(): Promise<void> {}
+  async execute(): Promise<void> {}
   async pauseMessages() {
     return new AsyncDisposableStack();
   }

@@ -179,9 +179,9 @@ await record("forgery", `echo 'job 1 of ada, "forged"' >${forged} && chmod 644 $
 await record("all users", "slurm-lost-jobs", "root");
 await record("own", "slurm-lost-jobs");
 await record("script login", "bash --login -c true");
-for (const turn of ["first", "second"]) {
-  await record(`${turn} login`, "bash --login -i -c true");
-  await record(`${turn} sbatch`, `${SBATCH} --hold`);
+for (const attempt of ["first", "second"]) {
+  await record(`${attempt} login`, "bash --login -i -c true");
+  await record(`${attempt} sbatch`, `${SBATCH} --hold`);
 }
 
 await configure("Durable");

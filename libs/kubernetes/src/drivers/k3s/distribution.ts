@@ -68,7 +68,7 @@ export function k3sDistribution(options: DistributionOptions): Distribution {
     removeShutdownPods: (signal) => shutdownPods.reconcile(signal),
     registerAnew: (signal) => registerAgain(context, signal),
     loadImages: (signal) => prepareK3s(context, signal),
-    upgrade: (part, signal) => upgrade(context, part, signal),
+    upgrade: (component, signal) => upgrade(context, component, signal),
     status: async (signal) => readStatus(context, await detectK3sRole(context), signal),
     withdraw: (servers, signal) => withdraw(context, servers, signal),
     reset: (signal) => reset(context, timeoutsOf(options.host).signal(RESET_TIMEOUT_MS, signal)),

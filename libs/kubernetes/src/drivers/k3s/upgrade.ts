@@ -1,4 +1,4 @@
-import type { KubernetesVersions, UpgradePart } from "../../distribution.ts";
+import type { KubernetesVersions, UpgradeComponent } from "../../distribution.ts";
 import { K3S } from "../../k3s-settings.ts";
 import type { Context } from "../context.ts";
 import { installedVersion } from "../kubeadm/version.ts";
@@ -14,10 +14,14 @@ export async function readVersions(context: Context): Promise<KubernetesVersions
 }
 
 /** See {@link Distribution.upgrade}. A restart upgrades k3s, so a server's kubelet is upgraded with its control plane. */
-export async function upgrade(context: Context, part: UpgradePart, signal: AbortSignal): Promise<void> {
+export async function upgrade(
+  context: Context,
+  component: UpgradeComponent,
+  signal: AbortSignal,
+): Promise<void> {
   const { host } = context;
   const { installed, controlPlane, kubelet } = await readVersions(context);
-  const isDue = part === "kubelet" || controlPlane !== undefined;
+  const isDue = component === "kubelet" || controlPlane !== undefined;
   if (!isDue || kubelet === installed) return;
   const { kind } = await detectK3sRole(context);
   if (kind === "none") return;

@@ -68,7 +68,7 @@ export function kubeadmDistribution(options: DistributionOptions): Distribution 
     removeShutdownPods: (signal) => shutdownPods.reconcile(signal),
     registerAnew: (signal) => systemctl(context, "restart", UNITS.kubelet, signal),
     loadImages: (signal) => loadImages(context, signal),
-    upgrade: (part, signal) => upgrade(context, part, signal),
+    upgrade: (component, signal) => upgrade(context, component, signal),
     status: async (signal) => readStatus(context, await detectKubeadmRole(context), signal),
     withdraw: (servers, signal) => withdraw(context, servers, signal),
     reset: (signal) => reset(context, timeoutsOf(options.host).signal(RESET_TIMEOUT_MS, signal)),

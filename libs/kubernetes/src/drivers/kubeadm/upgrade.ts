@@ -1,7 +1,7 @@
 import { RESOURCES, type KubeClient } from "@cluster-os/kube";
 import { parse } from "yaml";
 import { z } from "zod";
-import type { KubernetesVersions, UpgradePart } from "../../distribution.ts";
+import type { KubernetesVersions, UpgradeComponent } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { compareVersions, imageTag } from "../../plan/versions.ts";
 import { migratedConfiguration } from "../../render/migrate-configuration.ts";
@@ -48,14 +48,18 @@ export async function readVersions(context: Context): Promise<KubernetesVersions
 }
 
 /** See {@link Distribution.upgrade}. */
-export async function upgrade(context: Context, part: UpgradePart, signal: AbortSignal): Promise<void> {
+export async function upgrade(
+  context: Context,
+  component: UpgradeComponent,
+  signal: AbortSignal,
+): Promise<void> {
   const { installed, controlPlane, kubelet } = await readVersions(context);
   for (const running of [controlPlane, kubelet])
     if (running !== undefined && compareVersions(running, installed) > 0)
       throw new KubernetesError(
         `this node runs ${running} and the package contains ${installed}: Kubernetes cannot be downgraded`,
       );
-  if (part === "kubelet") {
+  if (component === "kubelet") {
     if (kubelet !== installed) await upgradeKubelet(context, installed, signal);
   } else if (controlPlane !== undefined && controlPlane !== installed) {
     await upgradeControlPlane(context, { from: controlPlane, to: installed }, signal);
@@ -74,7 +78,7 @@ async function upgradeControlPlane(
   await configureKubeadmHost(context, placement, signal);
   const { verb } = (await readJournal(context)) ?? (await startJournal(context, from, to, signal));
   if (verb === "apply") await migrateConfiguration(context, to, signal);
-  await runKubeadm(context, { part: "control-plane", verb, version: to }, signal);
+  await runKubeadm(context, { component: "control-plane", verb, version: to }, signal);
   await waitForLocalEtcd(context, placement.nodeName, signal);
   await waitForLocalApiServer(context, placement, signal);
   await host.remove(BACKUPS);
@@ -103,7 +107,7 @@ async function startJournal(
 async function upgradeKubelet(context: Context, version: string, signal: AbortSignal): Promise<void> {
   await loadImages(context, signal);
   await configureKubeadmHost(context, await readPlacement(context), signal);
-  await runKubeadm(context, { part: "kubelet", verb: "node", version }, signal);
+  await runKubeadm(context, { component: "kubelet", verb: "node", version }, signal);
   await linkKubelet(context);
   await systemctl(context, "restart", UNITS.kubelet, signal);
   await recordKubeletVersion(context, version);
@@ -117,15 +121,15 @@ export async function loadImages(context: Context, signal: AbortSignal): Promise
 async function runKubeadm(
   context: Context,
   {
-    part,
+    component,
     verb,
     version,
-  }: { readonly part: UpgradePart; readonly version: string } & Pick<UpgradeJournal, "verb">,
+  }: { readonly component: UpgradeComponent; readonly version: string } & Pick<UpgradeJournal, "verb">,
   signal: AbortSignal,
 ): Promise<void> {
-  const configuration = renderUpgradeConfiguration(version, part, timeoutsOf(context.host));
+  const configuration = renderUpgradeConfiguration(version, component, timeoutsOf(context.host));
   await withSecretFile(context, "upgrade.yaml", configuration, (path) =>
-    kubeadm(context, `upgrade-${part}`, ["upgrade", verb, "--config", path], signal, KUBEADM_TIMEOUT_MS),
+    kubeadm(context, `upgrade-${component}`, ["upgrade", verb, "--config", path], signal, KUBEADM_TIMEOUT_MS),
   );
   await flush(context, signal);
 }

@@ -32,7 +32,7 @@ export function systemHost(timeouts: Timeouts): AccountsHost {
       fileChanged(SHARED_HOME_FILE),
     ),
     observe: readAccounts,
-    act: (action) => changeAccount(action, timeoutMs),
+    execute: (action) => changeAccount(action, timeoutMs),
     changeGroup: (action) => changeGroup(action, timeoutMs),
     writeRootKeys,
     async createHomes(signal) {

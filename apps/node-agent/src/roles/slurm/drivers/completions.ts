@@ -19,7 +19,7 @@ export async function rotateCompletions(timeouts: Timeouts, signal: AbortSignal)
   if (!plan && !isPartOpen(names)) return;
   const pid = (await slurmctldStatus(timeouts, signal))?.pid ?? 0;
   if (pid === 0) return;
-  if (plan) await rename(join(directory, COMPLETIONS), join(directory, plan.aside));
+  if (plan) await rename(join(directory, COMPLETIONS), join(directory, plan.rotateTo));
   // SIGUSR2 makes slurmctld reopen its logs; until then it writes to the rotated part. Only its own user may signal it.
   const asSlurm = ["--reuid=slurm", "--regid=slurm", "--clear-groups"];
   await runProgram("setpriv", [...asSlurm, "sh", "-c", 'kill -USR2 "$1"', "sh", String(pid)], {

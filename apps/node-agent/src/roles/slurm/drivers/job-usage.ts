@@ -5,7 +5,7 @@ import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { JobUsage } from "../report.ts";
 
 /** A long queue is read over several passes, so that the controller's other work is not delayed. */
-const JOBS_PER_ROUND = 500;
+const JOBS_PER_PASS = 500;
 
 /** A command that selects an environment, with its arguments. A name elsewhere, as in a path, must not delay a deletion. */
 const LOAD_COMMAND = /(?<=\b(?:module|ml|activate|conda run|cluster-os\/run))[ \t][^\n;&|#]*/g;
@@ -46,7 +46,7 @@ export class JobUsageReader {
     this.#found = new Map([...this.#found].filter(([job]) => kept.has(job)));
 
     const unread = jobs.filter((job) => !this.#found.has(job));
-    for (const job of unread.slice(0, JOBS_PER_ROUND)) {
+    for (const job of unread.slice(0, JOBS_PER_PASS)) {
       const files = await Promise.all(
         jobFiles(job).map((path) => readFileIfExists(join(this.#stateDirectory, path))),
       );
@@ -63,7 +63,7 @@ export class JobUsageReader {
     }
     const others = jobs.filter((job) => !this.#found.has(job) || this.#found.get(job) !== undefined);
     const jobIds = { lowest: others[0] ?? 0, highest: others.at(-1) ?? 0 };
-    if (unread.length > JOBS_PER_ROUND) return { jobIds };
+    if (unread.length > JOBS_PER_PASS) return { jobIds };
     return {
       jobIds,
       jobEnvironments: [...new Set([...this.#found.values()].flatMap((ids) => ids ?? []))].sort(),

@@ -82,7 +82,7 @@ export class SlurmWatch implements SlurmKube {
     const before = this.#newestLease();
     if (!before) throw new Error("the SLURM controller's Lease does not exist");
     const changed =
-      leaseSeconds === "given back" ? { holderIdentity: "" } : { leaseDurationSeconds: leaseSeconds };
+      leaseSeconds === "release" ? { holderIdentity: "" } : { leaseDurationSeconds: leaseSeconds };
     // Only the operator may change the holder or the epoch.
     const spec = { ...before.spec, ...changed, renewTime: microTime(wallTimeMs) };
     const options = { signal, timeoutMs: this.#renewalTimeoutMs };

@@ -40,7 +40,7 @@ export function slurmDriver(logger: Logger, timeouts: Timeouts): SlurmDriver {
     events: slurmEvents(),
     observe: (signal) => observe(timeouts, signal),
     invalidate: invalidateRedirect,
-    act: (action, signal) => act(action, timeouts, signal),
+    execute: (action, signal) => execute(action, timeouts, signal),
     observeController: (signal) => observeController(timeouts, signal),
     observeFencing: (signal) => observeFencing(timeouts, signal),
     pauseMessages,
@@ -113,7 +113,7 @@ async function observe(timeouts: Timeouts, signal: AbortSignal): Promise<SlurmOb
   };
 }
 
-async function act(action: SlurmAction, timeouts: Timeouts, signal: AbortSignal): Promise<void> {
+async function execute(action: SlurmAction, timeouts: Timeouts, signal: AbortSignal): Promise<void> {
   switch (action.kind) {
     case "stage-key":
       return writeSecret(SLURM_PATHS.nextKey, action.key.secret, "munge");
@@ -172,7 +172,7 @@ function staysUp(timeouts: Timeouts, signal: AbortSignal): Promise<boolean> {
   );
 }
 
-/** Reads the file again first, to keep what bootstrap wrote since the plan was made. */
+/** Reads the file again first, to keep what bootstrap wrote since the plan was computed. */
 async function writeHosts(controllerAddress: string | undefined): Promise<void> {
   const hosts = (await readFileIfExists(SLURM_PATHS.hosts))?.toString("utf8") ?? "";
   await writeFileIfChanged(SLURM_PATHS.hosts, withSlurmNames(hosts, controllerAddress), {

@@ -73,7 +73,7 @@ export class Lender {
     await this.#save(pool, state, signal);
     this.#allocation = allocation;
     let isChanged = JSON.stringify(state) !== JSON.stringify(before);
-    for (const action of actions) isChanged = (await this.#act(action, pool, signal)) || isChanged;
+    for (const action of actions) isChanged = (await this.#execute(action, pool, signal)) || isChanged;
     return isChanged;
   }
 
@@ -133,7 +133,7 @@ export class Lender {
     return true;
   }
 
-  async #act(action: LendAction, pool: NodePool, signal: AbortSignal): Promise<boolean> {
+  async #execute(action: LendAction, pool: NodePool, signal: AbortSignal): Promise<boolean> {
     if (action.kind === "submit" && !this.#maySubmit(action.loan.id)) return false;
     const subject = action.kind === "submit" ? { loan: action.loan.comment } : { job: action.job };
     const result = await this.#host

@@ -52,7 +52,7 @@ export class PoolLoop {
         this.#hadEvent = true;
         fire();
       });
-    return { name: "slurm pool", triggers: [trigger], round: (signal) => this.#round(signal) };
+    return { name: "slurm pool", triggers: [trigger], round: (signal) => this.#reconcile(signal) };
   }
 
   /** Undefined until it is known, because slurm-operator deletes the placeholder of a node that reports no pool. */
@@ -68,7 +68,7 @@ export class PoolLoop {
     return settings?.pool ? this.#lender?.isActive === true : this.#pod?.value === undefined;
   }
 
-  async #round(signal: AbortSignal): Promise<number> {
+  async #reconcile(signal: AbortSignal): Promise<number> {
     const { host, kube, self } = this.#options;
     const lender = (this.#lender ??= new Lender(host, await host.load(), this.#options));
     const node = (this.#name = (await self(signal)).name);

@@ -1,4 +1,4 @@
-/** Finds the daemons whose program was replaced. Ceph's own version leaves out Debian's revision, so the kernel is queried instead. */
+/** Finds the daemons whose binary was replaced. Ceph's own version leaves out Debian's revision, so the kernel is queried instead. */
 import type { OutdatedDaemon } from "@cluster-os/api";
 import { UPGRADE_ORDER } from "@cluster-os/storage";
 import { z } from "zod";
@@ -11,13 +11,13 @@ interface Process extends Pick<OutdatedDaemon, "type" | "unit"> {
   readonly pid: number;
 }
 
-export interface Programs {
+export interface Binaries {
   readonly installed: string | undefined;
   readonly outdated: OutdatedDaemon[];
 }
 
-/** Starts processes only when dpkg has run. A daemon that starts later runs the installed program. */
-export class ProgramReader {
+/** Starts processes only when dpkg has run. A daemon that starts later runs the installed binary. */
+export class BinaryReader {
   readonly #node: CephNode;
   #known: { stamp: string; installed: string | undefined; processes: readonly Process[] } | undefined;
 
@@ -25,7 +25,7 @@ export class ProgramReader {
     this.#node = node;
   }
 
-  async read(): Promise<Programs> {
+  async read(): Promise<Binaries> {
     const { host } = this.#node;
     const stamp = await host.packages.stamp();
     if (this.#known?.stamp !== stamp)

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { MemberHealth } from "./cli-output.ts";
 
 /** `GET /v1/ring-keys`, `POST /v1/rotate-ring-key`, `cluster-os key status -o json`. */
-export const RingKeyReport = z.object({
+export const GossipKeyReport = z.object({
   number: z.int().min(1).describe("The number of the newest ring key. A cluster's first key is 1."),
   stage: z
     .enum(["staged", "active"])
@@ -27,4 +27,4 @@ export const RingKeyReport = z.object({
     )
     .describe("Every admitted member, lowest index first."),
 });
-export type RingKeyReport = z.infer<typeof RingKeyReport>;
+export type GossipKeyReport = z.infer<typeof GossipKeyReport>;

@@ -10,8 +10,8 @@ export const OutdatedDaemon = Daemon.extend({
 });
 export type OutdatedDaemon = z.infer<typeof OutdatedDaemon>;
 
-/** Ceph's programs on one node. */
-export const CephProgramsStatus = z.object({
+/** Ceph's binaries on one node. */
+export const CephBinariesStatus = z.object({
   installed: z
     .string()
     .optional()
@@ -24,7 +24,7 @@ export const CephProgramsStatus = z.object({
     .describe("The daemon that was restarted last, until it is back and Ceph is healthy."),
   waitingFor: z.string().optional().describe("What Ceph lacks for the restarts to continue."),
 });
-export type CephProgramsStatus = z.infer<typeof CephProgramsStatus>;
+export type CephBinariesStatus = z.infer<typeof CephBinariesStatus>;
 
 /** Permission to restart an outdated daemon. It holds only while these versions are installed. */
 export const DaemonRestart = z.object({ unit: z.string(), installed: z.string() });

@@ -34,7 +34,7 @@ export interface CephOptions {
   beforeUnmount(): Promise<void>;
 }
 
-export interface CephParts {
+export interface CephComponents {
   readonly monitor: Monitor;
   readonly osd: Osd;
   readonly disks: AddedDisks;
@@ -48,7 +48,7 @@ export interface CephParts {
   readonly openFiles: LoopSpec;
 }
 
-export async function openCeph(node: CephNode, options: CephOptions): Promise<CephParts> {
+export async function openCeph(node: CephNode, options: CephOptions): Promise<CephComponents> {
   const { clock, host, roots, timeouts } = node;
   const { name } = node.desired().node;
   const monitor = new Monitor(node);
@@ -76,17 +76,17 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
   await configure();
 
   let disabledAt: number | undefined;
-  const unlessDisabled = async (part: Monitor | Osd | AddedDisks): Promise<number> => {
+  const unlessDisabled = async (component: Monitor | Osd | AddedDisks): Promise<number> => {
     if (!isDisabled()) {
       disabledAt = undefined;
-      if (part === monitor || (await readLostOsd(node)) === undefined) return part.round();
-      await part.stop();
+      if (component === monitor || (await readLostOsd(node)) === undefined) return component.reconcile();
+      await component.stop();
       return RESYNC_MS;
     }
     disabledAt ??= clock.now();
     const remainingMs = disabledAt + timeouts.ms(DISABLE_GRACE_MS) - clock.now();
     if (remainingMs > 0) return remainingMs;
-    await part.stop();
+    await component.stop();
     return RESYNC_MS;
   };
 
@@ -96,7 +96,7 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
   const reconcileAdminMount = async (): Promise<number> => {
     if (isLeading()) {
       ledAt = clock.now();
-      return isMounted() ? admin.round() : IDLE_MS;
+      return isMounted() ? admin.reconcile() : IDLE_MS;
     }
     const remainingMs = ledAt + timeouts.ms(ADMIN_GRACE_MS) - clock.now();
     if (remainingMs > 0 && !isDisabled()) return remainingMs;
@@ -148,19 +148,19 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
       {
         name: "upgrade",
         triggers: [when(() => node.desired().restart), host.packages.changed],
-        round: () => upgrade.round(),
+        round: () => upgrade.reconcile(),
       },
-      { name: "snapshots", triggers: [when(() => snapshots.inputs())], round: () => snapshots.round() },
-      { name: "leader", triggers: [desiredChanged, when(isLeading)], round: () => leader.round() },
+      { name: "snapshots", triggers: [when(() => snapshots.inputs())], round: () => snapshots.reconcile() },
+      { name: "leader", triggers: [desiredChanged, when(isLeading)], round: () => leader.reconcile() },
       {
         name: "mount",
         triggers: [desiredChanged, host.probe.mountsChanged(options.mountPoint)],
-        round: () => (isDisabled() ? mount.release("shared storage is disabled") : mount.round()),
+        round: () => (isDisabled() ? mount.release("shared storage is disabled") : mount.reconcile()),
       },
       {
         name: "lost-locks",
         triggers: [when(usesFuse)],
-        round: async () => (usesFuse() ? locks.round() : RESYNC_MS),
+        round: async () => (usesFuse() ? locks.reconcile() : RESYNC_MS),
       },
       {
         name: "admin-mount",
