@@ -239,14 +239,14 @@ describe("clusters with stale reports of each other", () => {
     { maxLength: 120, size: "max" },
   );
   const report = fc.record({ nodes: fc.integer({ min: 1, max: 2 }), approval: fc.nat({ max: 3 }) });
-  const standings = fc.array(
+  const reports = fc.array(
     report.map(({ nodes, approval }) => ({ nodes, ...(approval === 0 && NEEDS_APPROVAL) })),
     { minLength: 2, maxLength: 3 },
   );
 
   it("never merge in a cycle or while in use, and all unneeded ones merge once reports are current", () => {
     fc.assert(
-      fc.property(standings, events, (initial, happened) => {
+      fc.property(reports, events, (initial, happened) => {
         const model = new Model(initial);
         const position = (number: number): number => number % initial.length;
         for (const [what, one, other] of happened) {
