@@ -45,7 +45,7 @@ export const PACKAGES = {
       "{munge,sackd,slurmd}.service.d",
       "{start,try}-slurmctld",
       "slurm-*",
-      "tell-completions",
+      "print-completions",
     ],
   },
   "cluster-os-storage": {

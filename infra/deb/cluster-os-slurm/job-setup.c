@@ -66,7 +66,7 @@ static bool read_job(spank_t spank, const char *base, struct job *job) {
   return snprintf(job->directory, sizeof job->directory, "%s/%s", base, job->name) < (int)sizeof job->directory;
 }
 
-/* Runs a program to its end, with nothing of the job's environment. */
+/* Runs a program until it exits, with nothing of the job's environment. */
 static void run(char *const arguments[]) {
   char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
   pid_t pid;
@@ -79,7 +79,7 @@ static void run(char *const arguments[]) {
 }
 
 /* Steps of one job may do this at the same time. Users cannot replace the entry, because they cannot write to its parent. */
-static bool make_directory(spank_t spank, const struct job *job) {
+static bool create_directory(spank_t spank, const struct job *job) {
   gid_t gid;
   if (spank_get_item(spank, S_JOB_GID, &gid) != ESPANK_SUCCESS) return false;
   if ((mkdir(job->directory, 0700) == 0 || errno == EEXIST) && lchown(job->directory, job->uid, gid) == 0) return true;
@@ -106,9 +106,9 @@ int slurm_spank_init(spank_t spank, int argc, char **argv) {
   char uid[16];
   snprintf(uid, sizeof uid, "%u", job.uid);
   run((char *const[]){argv[1], "step", uid, NULL});
-  bool exists = make_directory(spank, &job);
+  bool exists = create_directory(spank, &job);
   if (!keeps_tmpdir(spank, argv[0], &job)) spank_setenv(spank, "TMPDIR", exists ? job.directory : "/tmp", 1);
-  /* SLURM numbers GPUs by PCI address, and CUDA by speed unless told otherwise. */
+  /* SLURM numbers GPUs by PCI address, and CUDA by speed by default. */
   spank_setenv(spank, "CUDA_DEVICE_ORDER", "PCI_BUS_ID", 0);
   /* After the job's first step, a working directory or an output file may be in the job's own /tmp. */
   enter_private_tmp(job.name, job.uid, "");

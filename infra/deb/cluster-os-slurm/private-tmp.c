@@ -81,7 +81,7 @@ static void share_entry(int entry, mode_t mode, int private, const char *name) {
     if (!(mode & (S_ISUID | S_ISGID))) linkat(entry, "", private, name, AT_EMPTY_PATH);
     return;
   }
-  /* The mode tells a mount point from a directory of the job. */
+  /* The mode distinguishes a mount point from a directory of the job. */
   mkdirat(private, name, 0);
   AUTO_CLOSE int target = open_directory(private, name);
   struct stat status;
