@@ -14,4 +14,4 @@ export type ImageEntry =
   | { readonly kind: "file"; readonly destination: string; readonly source: string; readonly mode: number }
   | { readonly kind: "text"; readonly destination: string; readonly text: string }
   | { readonly kind: "link"; readonly destination: string; readonly target: string }
-  | { readonly kind: "folder"; readonly destination: string; readonly mode: number };
+  | { readonly kind: "directory"; readonly destination: string; readonly mode: number };

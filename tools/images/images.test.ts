@@ -29,7 +29,7 @@ describe("an image's tarball", () => {
       entries: [
         { kind: "file", destination: "usr/bin/program", source, mode: 0o755 },
         { kind: "link", destination: "usr/bin/other", target: "program" },
-        { kind: "folder", destination: "tmp", mode: 0o1777 },
+        { kind: "directory", destination: "tmp", mode: 0o1777 },
       ],
       entrypoint: ["/usr/bin/program"],
     };

@@ -40,8 +40,8 @@ export function kubeImage(
       ...PROGRAMS.map(
         (name) => ({ kind: "link", destination: `usr/local/bin/${name}`, target: "hyperkube" }) as const,
       ),
-      { kind: "folder", destination: "tmp", mode: 0o1777 },
-      { kind: "folder", destination: "run", mode: 0o755 },
+      { kind: "directory", destination: "tmp", mode: 0o1777 },
+      { kind: "directory", destination: "run", mode: 0o755 },
       ...iptables,
     ],
   };

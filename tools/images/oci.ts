@@ -125,7 +125,7 @@ async function stage(entry: ImageEntry, root: string): Promise<void> {
       return chmod(path, 0o644);
     case "link":
       return symlink(entry.target, path);
-    case "folder":
+    case "directory":
       await mkdir(path, { recursive: true });
       return chmod(path, entry.mode);
     default:

@@ -22,8 +22,8 @@ export interface References {
   readonly operatorImage: string;
 }
 
-/** A number, so that Kubernetes can tell that it is not root. */
-const NOBODY = "65532:65532";
+/** A number, so that Kubernetes can verify that it is not root. */
+const NON_ROOT_USER = "65532:65532";
 const LIB = "usr/lib/cluster-os";
 const LAYERS = cacheOf("layers");
 const SOURCES = [
@@ -65,7 +65,7 @@ export async function notebookImage(references: References): Promise<LayeredImag
     reference: references.notebookImage,
     layers: [await cachedLayer(join(LAYERS, "debian"), await notebookKey(), () => debianRoot())],
     config: {
-      User: NOBODY,
+      User: NON_ROOT_USER,
       Env: [`PATH=${SERVER_TREE}/bin:/usr/local/bin:/usr/bin:/bin`, "LANG=C.UTF-8", "SHELL=/bin/bash"],
       Cmd: ["/bin/bash"],
     },
@@ -82,7 +82,7 @@ export async function operatorImage(references: References, app: string): Promis
     reference: references.operatorImage,
     layers: [await runtimeLayer(), appLayer],
     config: {
-      User: NOBODY,
+      User: NON_ROOT_USER,
       Env: [
         "PATH=/usr/bin",
         "HOME=/tmp",
@@ -102,7 +102,7 @@ async function runtimeLayer(): Promise<Layer> {
       [
         { kind: "file", source: node, destination: "usr/bin/node", mode: 0o755 },
         { kind: "file", source: await helm(TARGET), destination: "usr/bin/helm", mode: 0o755 },
-        { kind: "folder", destination: "tmp", mode: 0o1777 },
+        { kind: "directory", destination: "tmp", mode: 0o1777 },
         ...(await runtimeEntries(await debianRoot(), node)),
       ],
       root,

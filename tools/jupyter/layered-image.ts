@@ -29,15 +29,15 @@ export interface LayeredImage {
 }
 
 /**
- * The layer that is cached in `folder` under `key`. `contents` gets a scratch directory and returns the directory to pack.
+ * The layer that is cached in `directory` under `key`. `contents` gets a scratch directory and returns the directory to pack.
  * Layers are not compressed, because the Debian package is.
  */
 export async function cachedLayer(
-  folder: string,
+  directory: string,
   key: string,
   contents: (scratch: string) => Promise<string>,
 ): Promise<Layer> {
-  const place = await cachedBuild(folder, key, async (draft) => {
+  const entry = await cachedBuild(directory, key, async (draft) => {
     const scratch = join(draft, "scratch");
     await mkdir(scratch);
     const root = await contents(scratch);
@@ -68,8 +68,8 @@ export async function cachedLayer(
     await pipeline(createReadStream(file), hash);
     await writeFile(join(draft, "digest"), `sha256:${hash.digest("hex")}`);
   });
-  const file = join(place, "layer.tar");
-  return { file, digest: await readFile(join(place, "digest"), "utf8"), size: (await stat(file)).size };
+  const file = join(entry, "layer.tar");
+  return { file, digest: await readFile(join(entry, "digest"), "utf8"), size: (await stat(file)).size };
 }
 
 /** Writes the image as a tarball for `ctr images import` and k3s. */

@@ -7,13 +7,13 @@
 INSTALLER_MIB=640
 
 # live-boot's log reaches only the last console, and standard output is the result of find_livefs.
-tell() {
+show_message() {
   for terminal in /dev/tty1 /dev/ttyS0; do printf '%s\n' "$@" 2>/dev/null >"$terminal" || true; done
 }
 
 # A restart would boot from the network again, so the PC powers off.
 give_up() {
-  tell "Installation stopped: $1" "$2" "No disk was changed. This PC powers off in 10 minutes."
+  show_message "Installation stopped: $1" "$2" "No disk was changed. This PC powers off in 10 minutes."
   sleep 600
   poweroff -f
   exit 1
@@ -67,7 +67,7 @@ download_image() {
   while $running; do
     kill -0 "$job" 2>/dev/null || running=false
     tenths=$(($(stat -c %s "$mountpoint/live/filesystem.squashfs") * 10 / $1))
-    [ "$tenths" = "$shown" ] || tell "Downloading the system image: $((tenths * 10))%"
+    [ "$tenths" = "$shown" ] || show_message "Downloading the system image: $((tenths * 10))%"
     shown=$tenths
     ! $running || sleep 1
   done
@@ -78,7 +78,7 @@ find_livefs() {
   for argument in $LIVE_BOOT_CMDLINE; do
     case $argument in cluster-os.server=*) server=${argument#*=} ;; esac
   done
-  tell "Connecting to $server"
+  show_message "Connecting to $server"
   connect
   mkdir -p "$mountpoint"
   mount -t tmpfs -o size=100%,mode=755 medium "$mountpoint"

@@ -19,10 +19,10 @@ import (
 )
 
 const usage = `usage:
-  probe serve [ADDRESS]   answer every request with host name and peer (default :8080)
-  probe get URL           print the answer to one GET
+  probe serve [ADDRESS]   respond to every request with the host name and the peer (default :8080)
+  probe get URL           print the response to one GET
   probe dns NAME          print the addresses of NAME
-  probe fill MIB          take so much memory and keep it
+  probe fill MIB          allocate MIB mebibytes and wait until stopped
   probe write FILE TEXT   write TEXT to FILE
   probe read FILE         print FILE
   probe sleep             do nothing until stopped
@@ -106,7 +106,7 @@ func get(ctx context.Context, url string) error {
 		return err
 	}
 	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answered %s", url, response.Status)
+		return fmt.Errorf("%s responded with %s", url, response.Status)
 	}
 	return nil
 }
@@ -129,16 +129,16 @@ func fill(ctx context.Context, text string) error {
 	if err != nil {
 		return err
 	}
-	var kept [][]byte
+	var blocks [][]byte
 	for range mebibytes {
 		block := make([]byte, 1<<20)
 		for page := 0; page < len(block); page += 4096 {
 			block[page] = 1
 		}
-		kept = append(kept, block)
+		blocks = append(blocks, block)
 	}
-	fmt.Printf("holds %d MiB\n", len(kept))
+	fmt.Printf("holds %d MiB\n", len(blocks))
 	<-ctx.Done()
-	runtime.KeepAlive(kept)
+	runtime.KeepAlive(blocks)
 	return nil
 }

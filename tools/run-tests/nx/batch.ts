@@ -8,7 +8,7 @@ import { join } from "node:path";
 export interface BatchOptions {
   readonly program: string;
   readonly args: readonly string[];
-  readonly folder: string;
+  readonly directory: string;
 }
 
 interface Context {
@@ -22,7 +22,7 @@ interface Result {
 
 /** Checks one project, for `nx run --batch=false`. */
 export async function runOne(options: BatchOptions, { root }: Context): Promise<Result> {
-  return run(options, [options.folder], root);
+  return run(options, [options.directory], root);
 }
 
 /** Checks the given tasks, keyed by id. If a program fails, all of its tasks fail, so none of them is cached. */
@@ -37,7 +37,7 @@ export async function runBatch(
   for (const group of groups.values()) {
     const [first] = group;
     if (first === undefined) continue;
-    const directories = group.map(([, { folder }]) => folder);
+    const directories = group.map(([, { directory }]) => directory);
     const result = run(first[1], directories, root);
     for (const [id] of group) results[id] = result;
   }

@@ -9,8 +9,7 @@ const CHECKS = {
 function projectOf(manifest: string): object {
   const directory = dirname(manifest);
   const targets = Object.entries(CHECKS).map(
-    ([name, options]) =>
-      [name, { executor: "./tools:batch", options: { ...options, folder: directory } }] as const,
+    ([name, options]) => [name, { executor: "./tools:batch", options: { ...options, directory } }] as const,
   );
   return { projects: { [directory]: { targets: Object.fromEntries(targets) } } };
 }
