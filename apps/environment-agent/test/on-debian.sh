@@ -1,6 +1,6 @@
 #!/bin/bash
-# on-debian.sh TREE FOLDER: runs the mocha suite $SUITE with $NODE on a temporary Debian that has the package's files.
-# See sandbox.sh. If FOLDER/first holds a SLURM configuration, SLURM and sshd run too.
+# on-debian.sh TREE DIR: runs the mocha suite $SUITE with $NODE on a temporary Debian that has the package's files.
+# See sandbox.sh. If DIR/first holds a SLURM configuration, SLURM and sshd run too.
 set -euo pipefail
 umask 022
 repository=$(realpath "$(dirname "$0")/../../..")
@@ -22,10 +22,10 @@ inside systemd-sysusers cluster-os-environments.conf
 inside systemd-tmpfiles --create cluster-os-environments.conf
 inside useradd --uid 10000 --create-home --shell /bin/bash ada
 
-if [ -d "$folder/first" ]; then
-  cp -r "$folder/package/." "$root/"
+if [ -d "$dir/first" ]; then
+  cp -r "$dir/package/." "$root/"
   mkdir -p "$root/var/lib/slurm-tmp" "$root/run/sshd"
-  begin_slurmctld
+  start_slurmctld
   inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=1000" >"$seen/slurmd.log" 2>&1 &
   inside env DEBIAN_FRONTEND=noninteractive pam-auth-update --package
   inside ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key

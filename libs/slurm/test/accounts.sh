@@ -4,7 +4,7 @@ set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 . "$(dirname "$0")/queue.sh"
 cp "$(dirname "$0")/../../../infra/systemd/libexec/slurm-"{stop-recurring,sessions} "$root/usr/bin/"
-begin_slurmctld
+start_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=1000" >"$seen/slurmd.log" 2>&1 &
 slowly idle
 add_user alan
@@ -56,9 +56,9 @@ inside install -d -m 1777 /tmp/.slurm-jobs
 {
   as grace fallocate -l 60M /tmp/.slurm-jobs/file && login grace >/dev/null && sizes
   rm "$root/tmp/.slurm-jobs/file"
-  for round in $(seq 16); do
+  for attempt in $(seq 16); do
     login grace >/dev/null
-    for path in /tmp /dev/shm; do as grace fallocate -l 4M "$path/$round" 2>/dev/null || true; done
+    for path in /tmp /dev/shm; do as grace fallocate -l 4M "$path/$attempt" 2>/dev/null || true; done
   done
   inside df --block-size=1M --output=used /tmp /dev/shm | tail -n 2 | xargs
   rm "$root"/{tmp,dev/shm}/* && login grace >/dev/null && sizes

@@ -7,8 +7,8 @@ set -euo pipefail
 . "$(dirname "$0")/queue.sh"
 printf '#!/bin/sh\necho "${MACHINE:-x86_64}"\n' >"$root/usr/bin/uname"
 chmod 1777 "$root/tmp"
-sed -i -E 's#^(SlurmdSpoolDir|SlurmdPidFile|SlurmdLogFile)=.*#&.%n#' "$folder/first/slurm.conf"
-begin_slurmctld
+sed -i -E 's#^(SlurmdSpoolDir|SlurmdPidFile|SlurmdLogFile)=.*#&.%n#' "$dir/first/slurm.conf"
+start_slurmctld
 port=7000
 for node in x1:x86_64 x2:x86_64,red x3:x86_64,blue a1:aarch64,red,partition_arm a2:aarch64,blue,partition_arm; do
   port=$((port + 1))
@@ -31,5 +31,5 @@ END
 number=0
 while read -r command; do
   as ada env -C /home/ada HOME=/home/ada timeout 60 bash -c ". /tmp/functions; $command" >"$seen/$((number += 1))" 2>&1 </dev/null || true
-done <"$folder/cases/list"
+done <"$dir/cases/list"
 exit 0

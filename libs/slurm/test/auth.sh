@@ -7,17 +7,17 @@ jwks=/etc/slurm/slurm.jwks controller=/var/lib/slurm/controller
 mkdir -p "$root/etc/slurm" "$root/run/"{slurmctld,slurm} "$root/var/log/slurm" "$root/var/lib/slurm/"{slurmctld,slurmd} "$root$controller"
 inside chown -R slurm:slurm /var/log/slurm /var/lib/slurm /run/slurmctld
 inside useradd --uid 2000 ada
-take() { install --owner="$(inside id -u slurm)" --mode=0400 "$folder/keys/$1" "$root$jwks.draft" && mv "$root$jwks.draft" "$root$jwks"; }
+take() { install --owner="$(inside id -u slurm)" --mode=0400 "$dir/keys/$1" "$root$jwks.draft" && mv "$root$jwks.draft" "$root$jwks"; }
 export SLURM_CONF=$controller/slurm.conf
 controller() { inside setpriv --reuid=slurm --regid=slurm --clear-groups env SLURM_SACK_JWKS=$jwks slurmctld -D -f $controller/slurm.conf; }
 
 # If SLURM_SACK_JWKS is set, SLURM signs with those keys regardless of its configuration.
-take 1 && cp "$folder/munge"/*.conf "$root$controller/"
+take 1 && cp "$dir/munge"/*.conf "$root$controller/"
 controller >"$seen/mixed" 2>&1 && echo accepted >>"$seen/mixed"
 rm -rf "$root/var/lib/slurm/slurmctld/"*
 
-begin_sackd
-cp "$folder/slurm"/*.conf "$root$controller/"
+start_sackd
+cp "$dir/slurm"/*.conf "$root$controller/"
 install "$(dirname "$0")/../../../infra/systemd/libexec/try-slurmctld" "$root/usr/bin/"
 inside env SLURM_SACK_JWKS=$jwks timeout --signal=KILL 60 try-slurmctld $controller >"$seen/tried" 2>&1 && echo accepted >>"$seen/tried"
 controller >"$seen/slurmctld.log" 2>&1 &

@@ -9,9 +9,9 @@ data=/srv/cluster-os/system/slurm-accounting
 ln -s /proc/self/fd "$root/dev/fd"
 mkdir -p "$root/"{etc/slurm,run/slurmdbd,srv/cluster-os,var/lib/slurm/slurmctld}
 install "$infra/systemd/libexec/slurm-"{accounting,database} "$infra/deb/cluster-os-slurm/root/usr/bin/seff" "$root/usr/bin/"
-cp "$folder/first/"* "$root/etc/slurm/"
-cp "$folder/state/"* "$root/var/lib/slurm/slurmctld/"
-cp -r "$folder/database" "$root/var/lib/slurm/"
+cp "$dir/first/"* "$root/etc/slurm/"
+cp "$dir/state/"* "$root/var/lib/slurm/slurmctld/"
+cp -r "$dir/database" "$root/var/lib/slurm/"
 inside chown slurm: /run/slurmdbd
 inside groupadd --force cluster-os-users
 inside useradd --groups cluster-os-users ada
@@ -24,10 +24,10 @@ records() { as ada sacct --allusers --noheader --parsable2 --allocations --forma
 has_record() { records | grep "FAILED|$1:0"; }
 signal_mariadb() { kill "-$1" "$(cat "$root/run/cluster-os-slurm-database/pid")"; }
 restarting() { while true; do "$@" || sleep 1; done; }
-mapfile -t managed <"$folder/database/managed.env"
+mapfile -t managed <"$dir/database/managed.env"
 
 # The database has never run, and there is no storage.
-begin_slurmctld
+start_slurmctld
 restarting inside slurm-database >"$seen/database.log" 2>&1 &
 restarting as slurm env "${managed[@]}" slurm-accounting >"$seen/accounting.log" 2>&1 &
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &

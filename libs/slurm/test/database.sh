@@ -5,23 +5,23 @@
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 mkdir -p "$root/etc/slurm" "$root/run/"{munge,slurmctld,slurmdbd,slurm,mysqld} "$root/var/lib/munge" "$root/var/log/munge" "$root/var/log/slurm" "$root/var/lib/slurm/"{slurmctld,slurmd,database}
-cp "$folder/plain"/*.conf "$root/etc/slurm/"
+cp "$dir/plain"/*.conf "$root/etc/slurm/"
 install "$(dirname "$0")/../../../infra/systemd/libexec/start-slurmctld" "$root/usr/bin/"
 inside chown -R slurm:slurm /var/log/slurm /var/lib/slurm /run/slurmctld /run/slurmdbd
 inside chown -R munge:munge /etc/munge /run/munge /var/lib/munge /var/log/munge
 inside chown -R mysql:mysql /run/mysqld /var/lib/mysql
-if grep -q "^AuthType=auth/slurm" "$folder/slurmdbd.conf"; then
-  install --owner="$(inside id -u slurm)" --mode=0400 "$folder/keys" "$root/etc/slurm/slurm.jwks"
+if grep -q "^AuthType=auth/slurm" "$dir/slurmdbd.conf"; then
+  install --owner="$(inside id -u slurm)" --mode=0400 "$dir/keys" "$root/etc/slurm/slurm.jwks"
   export SLURM_SACK_JWKS=/etc/slurm/slurm.jwks
-  begin_sackd
+  start_sackd
 else
-  install --owner="$(inside id -u munge)" --mode=0400 "$folder/keys" "$root/etc/munge/munge.key"
+  install --owner="$(inside id -u munge)" --mode=0400 "$dir/keys" "$root/etc/munge/munge.key"
   inside setpriv --reuid=munge --regid=munge --clear-groups munged
 fi
-install --owner="$(inside id -u slurm)" --mode=0600 "$folder/slurmdbd.conf" "$root/var/lib/slurm/database/slurmdbd.conf"
+install --owner="$(inside id -u slurm)" --mode=0600 "$dir/slurmdbd.conf" "$root/var/lib/slurm/database/slurmdbd.conf"
 
 inside mariadbd --user=mysql --bind-address=10.99.0.1 >"$seen/mariadb.log" 2>&1 &
-takes_login() { inside mariadb <"$folder/login.sql"; }
+takes_login() { inside mariadb <"$dir/login.sql"; }
 eventually takes_login
 as_slurm() { inside setpriv --reuid=slurm --regid=slurm --clear-groups "$@"; }
 start_slurmdbd() { as_slurm env SLURM_CONF=/var/lib/slurm/database/slurm.conf slurmdbd -D >>"$seen/slurmdbd.log" 2>&1 & }
@@ -31,7 +31,7 @@ start
 eventually responds
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
 eventually idle
-cp "$folder/conf"/* "$root/etc/slurm/"
+cp "$dir/conf"/* "$root/etc/slurm/"
 has_database() { inside sacctmgr --noheader --parsable2 show cluster; }
 eventually has_database
 rm -f "$root/var/lib/slurm/slurmctld/clustername"

@@ -7,8 +7,8 @@ ln -s /proc/self/fd "$root/dev/fd"
 mkdir -p "$root/"{run/slurmdbd,srv/cluster-os/system,var/lib/slurm/slurmctld}
 mount --bind "$root/srv/cluster-os" "$root/srv/cluster-os"
 install "$(dirname "$0")/../../../infra/systemd/libexec/slurm-"{accounting,database} "$root/usr/bin/"
-cp -r "$folder/database" "$root/var/lib/slurm/"
-cp "$folder/state/"* "$root/var/lib/slurm/slurmctld/"
+cp -r "$dir/database" "$root/var/lib/slurm/"
+cp "$dir/state/"* "$root/var/lib/slurm/slurmctld/"
 inside chown slurm: /run/slurmdbd
 add_user ada.lovelace
 
@@ -20,8 +20,8 @@ has_left() { associations >"$seen/after" && [ -s "$seen/after" ] && ! grep '^phy
 job() { as "$1" srun --quiet --mem=10M --chdir=/tmp --account=physics sh -c 'echo "$SLURM_JOB_ACCOUNT: $(id -Gn)"'; }
 job_shows() { job "$1" | grep "$2"; }
 
-begin_slurmctld
-mapfile -t managed <"$folder/database/managed.env"
+start_slurmctld
+mapfile -t managed <"$dir/database/managed.env"
 inside slurm-database >"$seen/database.log" 2>&1 &
 as slurm env "${managed[@]}" slurm-accounting >"$seen/accounting.log" 2>&1 &
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=1 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &

@@ -5,14 +5,14 @@ set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 sources=$(dirname "$0")/../../../infra/deb/cluster-os-slurm
 mount -t sysfs sysfs "$root/sys"
-cp -r "$folder/package/." "$root/"
+cp -r "$dir/package/." "$root/"
 cp "$sources/tmpfiles.conf" "$root/etc/slurm-tmpfiles.conf"
 inside systemd-tmpfiles --create --prefix=/var/lib/slurm-tmp /etc/slurm-tmpfiles.conf
 for hook in prolog epilog; do
   printf '#!/bin/sh\necho %s >>/root/hooks\n' $hook >"$root/usr/local/bin/$hook" && chmod +x "$root/usr/local/bin/$hook"
 done
 inside useradd --uid 10000 --create-home ada
-begin_slurmctld
+start_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=1000" >"$seen/slurmd.log" 2>&1 &
 eventually idle
 

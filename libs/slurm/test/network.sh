@@ -37,7 +37,7 @@ join on_a 1 2
 join on_b 2 1
 printf '127.0.0.1 localhost\n10.86.0.1 slurmctl\n10.86.0.1 n-a\n10.86.0.2 n-b\n0.0.0.0 anyaddr\n' >"$root/etc/hosts"
 mkdir -p "$root/usr/lib/cluster-os"
-begin_slurmctld
+start_slurmctld
 for path in run/slurm var/lib/slurm/slurmd; do on_b mount -t tmpfs tmpfs "$root/$path"; done
 slurmd() { "$1" chroot "$root" slurmd -D -Z "${@:2}" --conf-server slurmctl --conf "CPUs=2 RealMemory=1000" >>"$seen/slurmd-$1.log" 2>&1 & }
 slurmd on_a -N n-a
@@ -56,7 +56,7 @@ check() {
   echo "exit $code" >>"$seen/$1"
 }
 check without-plugin "srun -N2 true"
-cp -r "$folder/package/." "$root/"
+cp -r "$dir/package/." "$root/"
 
 # The upgrade restarts slurmd with an explicit name, here under another host name and during a job.
 inside sbatch --nodelist=n-b --output=/root/survivor --wrap "until [ -e /root/go ]; do sleep 0.1; done; echo survived" >/dev/null

@@ -5,10 +5,10 @@ set -euo pipefail
 mount -t sysfs sysfs "$root/sys"
 for directory in tmp dev/shm; do mount -t tmpfs tmpfs "$root/$directory"; done
 mount --make-rshared "$root"
-cp -r "$folder/package/." "$root/"
+cp -r "$dir/package/." "$root/"
 mkdir -p "$root/var/lib/"{slurm-tmp,slurm-pool,cluster-os}
 inside useradd --uid 10000 --create-home ada
-begin_slurmctld
+start_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=1000" >"$seen/slurmd.log" 2>&1 &
 eventually idle
 

@@ -9,17 +9,17 @@ ln -s /proc/self/fd "$root/dev/fd"
 mkdir -p "$root/"{run/slurmdbd,srv/cluster-os/system,var/lib/slurm}
 mount --bind "$root/srv/cluster-os" "$root/srv/cluster-os"
 install "$(dirname "$0")/../../../infra/systemd/libexec/slurm-"{accounting,database} "$root/usr/bin/"
-cp -r "$folder/database" "$root/var/lib/slurm/"
+cp -r "$dir/database" "$root/var/lib/slurm/"
 inside chown slurm: /run/slurmdbd
 order() { queue %j --partition=all --states=PD --sort=-p,i | paste -sd' '; }
 
-begin_slurmctld
+start_slurmctld
 reload first
 base64 "$state/assoc_mgr_state" >"$seen/cache-without-database"
 
 # Accounting is turned on before the database runs, in the steps of node-agent's accounting-cache.ts.
 mkdir "$state/assoc_mgr_state.new"
-cp "$folder/state/"* "$state/"
+cp "$dir/state/"* "$state/"
 reload managed
 rmdir "$state/assoc_mgr_state.new"
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=1 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
@@ -45,7 +45,7 @@ order >"$seen/interactive"
 cancel_all
 
 # The database starts. ada uses the node, and then both users queue an array, which only fair share orders.
-mapfile -t managed <"$folder/database/managed.env"
+mapfile -t managed <"$dir/database/managed.env"
 inside slurm-database >"$seen/database.log" 2>&1 &
 as slurm env "${managed[@]}" slurm-accounting >"$seen/accounting.log" 2>&1 &
 knows() { as ada sshare --all | grep "$1"; }

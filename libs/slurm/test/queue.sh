@@ -7,7 +7,7 @@ add_user grace
 
 as() { inside setpriv --reuid="$1" --regid="$1" --clear-groups "${@:2}"; }
 slowly() { for _ in 1 2 3 4 5; do (eventually "$@") 2>/dev/null && return; done; eventually "$@"; }
-take() { cp "$folder/$1/"* "$root/etc/slurm/"; }
+take() { cp "$dir/$1/"* "$root/etc/slurm/"; }
 reload() { take "$1" && inside scontrol reconfigure && slowly responds; }
 # submit USER NAME OPTIONS...
 submit() { as "$1" sbatch --parsable --job-name="$2" --mem=10M --chdir=/tmp --output=/dev/null --wrap="exec sleep 900" "${@:3}"; }

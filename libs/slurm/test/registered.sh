@@ -3,7 +3,7 @@
 # DIR/first is the configuration. The results are written to DIR/seen.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
-begin_slurmctld
+start_slurmctld
 slurmd() { inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "$1" >>"$seen/slurmd.log" 2>&1 & }
 stop_slurmd() {
   local pid && pid=$(cat "$root/run/slurm/slurmd.pid") && kill "$pid"

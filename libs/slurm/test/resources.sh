@@ -3,7 +3,7 @@
 # of the GPUs and enforces their memory limits. DIR/nvml is the same with NVML detection. The results are written to DIR/seen.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
-begin_slurmctld
+start_slurmctld
 # Placeholder devices are enough, because SLURM only checks that they exist.
 for number in 0 1 2; do touch "$root/dev/nvidia$number" && mount --bind /dev/null "$root/dev/nvidia$number"; done
 node=(-Z -N n-gpu --conf "CPUs=2 RealMemory=8000 Gres=gpu:2")

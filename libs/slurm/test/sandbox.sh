@@ -1,13 +1,13 @@
 # Sourced by a script with the arguments TREE and DIR. Re-executes that script in new namespaces, with a temporary overlay of the
 # Debian tree TREE at $root, so the tree is not modified. Results go to $seen. Needs root. All processes exit with this one.
-tree=$1 folder=$2
+tree=$1 dir=$2
 if [ "${3:-}" != inside ]; then
-  exec unshare --mount --propagation private --net --uts --ipc --pid --fork --kill-child "$0" "$tree" "$folder" inside
+  exec unshare --mount --propagation private --net --uts --ipc --pid --fork --kill-child "$0" "$tree" "$dir" inside
 fi
-seen=$folder/seen root=$folder/root
-mkdir -p "$seen" "$root" "$folder/rw"
-mount -t tmpfs tmpfs "$folder/rw" && mkdir "$folder/rw/upper" "$folder/rw/work"
-mount -t overlay overlay -o "lowerdir=$tree,upperdir=$folder/rw/upper,workdir=$folder/rw/work" "$root"
+seen=$dir/seen root=$dir/root
+mkdir -p "$seen" "$root" "$dir/rw"
+mount -t tmpfs tmpfs "$dir/rw" && mkdir "$dir/rw/upper" "$dir/rw/work"
+mount -t overlay overlay -o "lowerdir=$tree,upperdir=$dir/rw/upper,workdir=$dir/rw/work" "$root"
 mount -t proc proc "$root/proc"
 mount -t tmpfs tmpfs "$root/run" && mount -t tmpfs tmpfs "$root/dev" && mkdir "$root/dev/shm"
 for device in null zero random urandom; do touch "$root/dev/$device" && mount --bind "/dev/$device" "$root/dev/$device"; done
@@ -22,10 +22,10 @@ inside() { chroot "$root" "$@"; }
 eventually() { for _ in $(seq 100); do if "$@" >"$seen/last" 2>&1; then return; fi; sleep 0.2; done; echo "gave up: $*" >&2 && tail -n 30 "$seen/last" "$seen"/*.log >&2 && exit 1; }
 responds() { inside scontrol ping | grep -q "is UP"; }
 idle() { inside sinfo --noheader --Format=StateLong | grep -q idle; }
-take() { cp "$folder/$1"/*.conf "$root/etc/slurm/"; }
+take() { cp "$dir/$1"/*.conf "$root/etc/slurm/"; }
 run_slurmctld() { inside setpriv --reuid=slurm --regid=slurm --clear-groups slurmctld -D >>"$seen/slurmctld.log" 2>&1; }
-# Starts munged and slurmctld, with the configuration in $folder/first.
-begin_slurmctld() {
+# Starts munged and slurmctld, with the configuration in $dir/first.
+start_slurmctld() {
   mkdir -p "$root/etc/slurm" "$root/etc/munge" "$root/run/"{munge,slurmctld,slurm} "$root/var/lib/munge" "$root/var/log/munge" "$root/var/log/slurm" "$root/var/lib/slurm/"{slurmctld,slurmd}
   head -c 128 /dev/urandom >"$root/etc/munge/munge.key"
   head -c 32 /dev/urandom >"$root/var/lib/slurm/jwt_hs256.key"
@@ -39,7 +39,7 @@ begin_slurmctld() {
 }
 # Starts sackd as systemd would, with the package's configuration and the keys in /etc/slurm. Nothing listens for its
 # notifications.
-begin_sackd() {
+start_sackd() {
   cp "$(dirname "${BASH_SOURCE[0]}")/../../../infra/deb/cluster-os-slurm/sackd.conf" "$root/etc/"
   inside chown slurm:slurm /run/slurm
   inside setpriv --reuid=slurm --regid=slurm --clear-groups \

@@ -3,9 +3,9 @@
 # reconfigured to DIR/second. DIR/bad and DIR/database get trial runs. The results are written to DIR/seen.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
-programs=$(dirname "$0")/../../../infra/systemd/libexec
+libexec=$(dirname "$0")/../../../infra/systemd/libexec
 
-begin_slurmctld
+start_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=6144 Feature=partition_gpu" >"$seen/slurmd.log" 2>&1 &
 eventually idle
 
@@ -36,9 +36,9 @@ eventually responds
 inside scontrol show partitions --oneliner >"$seen/partitions-after"
 inside squeue --noheader --states=all --Format=State >"$seen/states-after"
 # The trials run beside the first slurmctld without affecting it, using the same script as node-agent.
-install "$programs/try-slurmctld" "$root/usr/bin/"
+install "$libexec/try-slurmctld" "$root/usr/bin/"
 for name in bad database; do
-  cp -r "$folder/$name" "$root/var/lib/slurm/tried"
+  cp -r "$dir/$name" "$root/var/lib/slurm/tried"
   inside timeout --signal=KILL 60 try-slurmctld /var/lib/slurm/tried >"$seen/tried-$name" 2>&1 && code=0 || code=$?
   echo "ended with $code" >>"$seen/tried-$name"
   rm -r "$root/var/lib/slurm/tried"
@@ -62,19 +62,19 @@ eventually runs
 # This job ID is returned to the user but not saved.
 inside sbatch --parsable --hold --wrap true >"$seen/last-id"
 kill -9 "$(controller)"
-install "$programs/start-slurmctld" "$root/usr/bin/"
+install "$libexec/start-slurmctld" "$root/usr/bin/"
 inside setpriv --reuid=slurm --regid=slurm --clear-groups start-slurmctld -D >"$seen/slurmctld-again.log" 2>&1 &
 refused() { inside squeue --noheader --Format=Reason:40 | grep -q "launch failed" && inside sinfo --noheader --Format=StateLong | grep -q drained; }
 eventually refused
 inside scontrol show nodes --json >"$seen/nodes-refused.json"
 inside env SLURM_TIME_FORMAT=%s squeue --format="%A|%T|%S|%r" >"$seen/jobs-refused.txt"
 # Two clients request the completed jobs: another node of the mesh, and a pod, which has a separate route.
-install "$programs/tell-completions" "$root/usr/bin/"
+install "$libexec/print-completions" "$root/usr/bin/"
 mkdir -p "$root/var/lib/slurm/controller" && cp "$root/etc/slurm/slurm.conf" "$root/var/lib/slurm/controller/"
 ip link add cos0 type veth peer name cos1 && ip link set cos0 up
 for network in 10.99.0.0/16 10.112.0.0/12; do ip route add "$network" dev cos0; done
-inside env REMOTE_ADDR=10.99.0.7 tell-completions >"$seen/completions-node"
-inside env REMOTE_ADDR=10.112.1.7 tell-completions >"$seen/completions-pod"
+inside env REMOTE_ADDR=10.99.0.7 print-completions >"$seen/completions-node"
+inside env REMOTE_ADDR=10.112.1.7 print-completions >"$seen/completions-pod"
 
 inside sbatch --parsable --hold --wrap true >"$seen/next-id"
 inside squeue --noheader --format=%A >"$seen/ids"

@@ -5,12 +5,12 @@ set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 . "$(dirname "$0")/queue.sh"
 add_user ada.king
-begin_slurmctld
+start_slurmctld
 for number in 0 1 2 3; do touch "$root/dev/nvidia$number" && mount --bind /dev/null "$root/dev/nvidia$number"; done
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=8 RealMemory=8000 Gres=gpu:4" >"$seen/slurmd.log" 2>&1 &
 slowly idle
-mapfile -t owners <"$folder/input/owners"
-mapfile -t recount <"$folder/input/recount"
+mapfile -t owners <"$dir/input/owners"
+mapfile -t recount <"$dir/input/recount"
 running() { queue %j --partition=all --states=R --sort=j | paste -sd' '; }
 
 printf '#SCRON --partition=other --mem=10M\n* * * * * id -un >>/tmp/recurring\n' | as ada.king scrontab -
@@ -34,7 +34,7 @@ cancel_all
 
 while read -ra options; do
   if id=$(submit ada.king request --hold "${options[@]}" 2>"$seen/last"); then queue %W --jobs="$id"; else head -1 "$seen/last"; fi
-done <"$folder/input/requests" >"$seen/requests"
+done <"$dir/input/requests" >"$seen/requests"
 
 submit ada.king large --cpus-per-task=3 --gres=gpu:2
 slowly shows large RUNNING

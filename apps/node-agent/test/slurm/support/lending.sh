@@ -5,10 +5,10 @@ set -euo pipefail
 mkdir -p "$root$REPOSITORY" && mount --bind "$REPOSITORY" "$root$REPOSITORY"
 "$NODE" "$REPOSITORY/tools/deb/network-defaults.ts" "$root"
 cp "$REPOSITORY/infra/deb/cluster-os-slurm/root/usr/lib/cluster-os/libexec/slurm-await-memory" "$root/usr/lib/cluster-os/libexec/"
-mkdir -p "$folder/first" "$root/var/lib/slurm-tmp"
-"$NODE" --conditions=@cluster-os/source "$PROGRAM" "$folder/first"
+mkdir -p "$dir/first" "$root/var/lib/slurm-tmp"
+"$NODE" --conditions=@cluster-os/source "$PROGRAM" "$dir/first"
 inside useradd --uid 10000 ada
-begin_slurmctld
+start_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=1000" >"$seen/slurmd.log" 2>&1 &
 eventually idle
 inside "$NODE" --conditions=@cluster-os/source "$PROGRAM" >"$seen/printed"
