@@ -341,7 +341,7 @@ export function nodeStatus(number: number, change: Partial<NodeStatus> = {}): No
     clusterId: "00112233445566778899aabbccddeeff",
     index: number,
     role: "server",
-    roles: ["control-plane", "worker"],
+    roles: ["server"],
     address: `10.86.0.${number}`,
     underlayAddresses: ["fe80::1"],
     discovery: { interfaces: ["eth0"], candidates: 1, beaconsSent: 9, beaconsHeard: 7, unheardBy: 0 },
@@ -383,7 +383,7 @@ export function clusterStatus(...failed: readonly number[]): ClusterStatus {
       name: NAMES[number - 1] ?? "",
       nodeId: `ed25519:${String(number).repeat(64)}`,
       address: `10.86.0.${number}`,
-      roles: ["control-plane", "worker"],
+      roles: ["server"],
       status: failed.includes(number) ? ("failed" as const) : ("healthy" as const),
     })),
     controlPlane: {
@@ -403,7 +403,7 @@ export const MEMBERS: MemberList = [
   {
     name: NAMES[0],
     node_id: `ed25519:${"1".repeat(64)}`,
-    roles: ["control-plane", "worker"],
+    roles: ["server"],
     capabilities: { cpu: 16, ram: "64GB", gpu: false },
     status: "healthy",
   },
