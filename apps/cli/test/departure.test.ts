@@ -41,16 +41,25 @@ describe("cluster-os leave", () => {
     expect(machine.ran).to.deep.equal(['leave {"anyway":true}']);
   });
 
-  it("warns only if a single voter may remain", async () => {
+  it("warns only if fewer than three voters may remain", async () => {
     const stderrOf = async (words: string, voters: readonly string[]) =>
       (await type(words, { lab: new FakeLab(server(2, {}, voters)) })).stderr;
     expect(await stderrOf("leave m2 --anyway", NAMES)).to.include(
-      `unless a worker replaces ${SECOND}, one etcd voter remains`,
+      `unless a worker replaces ${SECOND}, fewer than three etcd voters remain`,
     );
-    expect(await stderrOf("leave m2", NAMES)).to.not.include("Warning");
+    expect(await stderrOf("leave m2", NAMES), "a cluster of three needs no flag").to.include("Warning");
     for (const voters of [[FIRST, NAMES[2], "n-d"], [SECOND], [...NAMES, "n-d", "n-e"]]) {
       expect(await stderrOf("leave m2 --anyway", voters), voters.join()).to.not.include("Warning");
     }
+  });
+
+  it("does not warn in a larger cluster, where a worker must replace the server", async () => {
+    const machine = server(2, {}, NAMES);
+    const api = await machine.api();
+    const members = await api.members();
+    const four = NAMES.flatMap(() => members).concat(members);
+    machine.api = () => Promise.resolve({ ...api, members: () => Promise.resolve(four) });
+    expect((await type("leave m2", { lab: new FakeLab(machine) })).stderr).to.not.include("Warning");
   });
 
   it("prints each reason for waiting once", async () => {
@@ -101,14 +110,15 @@ describe("cluster-os drain", () => {
     expect(forced.ran[0]).to.equal(patchCommand("anyway", true));
   });
 
-  it("warns only when a single voter remains", async () => {
+  it("warns only when fewer than three voters remain", async () => {
     const drain = (...machines: FakeMachine[]) =>
       type(`drain ${SECOND} --anyway`, { lab: new FakeLab(...machines) });
     const two = [FIRST, NAMES[2]];
     const { exitCode, stderr } = await drain(server(1, {}, [FIRST]), server(3, {}, two));
     expect(exitCode).to.equal(0);
     expect(stderr).to.include(`Warning: ${FIRST} is the only etcd voter`);
-    expect((await drain(server(1, {}, two))).stderr).to.not.include("Warning");
+    expect((await drain(server(1, {}, two))).stderr).to.include("a cluster of three demotes one of them too");
+    expect((await drain(server(1, {}, [...two, "n-d"]))).stderr).to.not.include("Warning");
   });
 
   it("waits for a temporarily unhealthy worker", async () => {

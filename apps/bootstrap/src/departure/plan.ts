@@ -55,7 +55,7 @@ function planServer(observed: DepartureObserved): DepartureStep {
   if (plan.held !== undefined) {
     return mayReduce
       ? reject(409, `${plan.reason}, and this is the last server, so the control plane cannot run without it`)
-      : reject(409, `${plan.reason}; use --anyway to leave the cluster with fewer voters (three become one)`);
+      : reject(409, `${plan.reason}; use --anyway to leave the cluster with fewer voters`);
   }
   return isRetiring ? { kind: "wait", reason: plan.reason } : { kind: "retire" };
 }

@@ -57,7 +57,7 @@ describe("planDeparture", () => {
     [
       "a server without a replacement needs --anyway",
       { plan: blocked },
-      "409: no worker is healthy; use --anyway to leave the cluster with fewer voters (three become one)",
+      "409: no worker is healthy; use --anyway to leave the cluster with fewer voters",
     ],
     ["with --anyway, a server retires if autopilot allows it", { mayReduce: true }, "retire"],
     [
@@ -68,7 +68,7 @@ describe("planDeparture", () => {
     [
       "the failure of the replacement during the handover is reported",
       { plan: blocked, isRetiring: true },
-      "409: no worker is healthy; use --anyway to leave the cluster with fewer voters (three become one)",
+      "409: no worker is healthy; use --anyway to leave the cluster with fewer voters",
     ],
     [
       "no handover starts without the API",

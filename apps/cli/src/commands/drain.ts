@@ -25,10 +25,11 @@ export const drain: Command = {
   details: [
     "Cordons the node and evicts its pods. If it is a server, a worker is promoted to replace it. The node stays a member and",
     "can then be powered off. Run `uncordon` afterwards. NODE is a node name, or in a lab a machine such as m3.",
+    "A cluster of three nodes has only one server while a node is drained.",
     "With shared storage, it also waits until Ceph can do without the node. If fewer than three nodes store data, /home may",
     "stall while the node is off, and the command asks for confirmation.",
     "",
-    "--anyway   demote the server even if no worker can replace it, which leaves fewer etcd voters (three become one)",
+    "--anyway   demote the server even if no worker can replace it, which leaves fewer etcd voters",
     "--yes      accept that stall without being asked",
     "--end      the same as `uncordon`",
   ],
@@ -52,12 +53,7 @@ export const drain: Command = {
     progress.step("it is not a control-plane node");
     await storage.waitUntilSafe((what) => progress.step(what));
     progress.end();
-    const [onlyVoter] = voters.length === 1 ? voters : [];
-    if (onlyVoter !== undefined) {
-      context.stderr.write(
-        `Warning: ${onlyVoter} is the only etcd voter. The Kubernetes API stops if that node is powered off.\n`,
-      );
-    }
+    warnOfFewVoters(voters, context);
     context.stdout.write(
       `${node} can be powered off; when it is back, run: ${context.program} uncordon ${node}\n`,
     );
@@ -157,6 +153,19 @@ async function handOver(
   }
 }
 
+/** In a cluster of three, two voters are only a step: autopilot demotes a second server after the command has exited. */
+function warnOfFewVoters(voters: readonly string[], { stderr }: Context): void {
+  if (voters.length === 1)
+    stderr.write(
+      `Warning: ${voters.join()} is the only etcd voter. The Kubernetes API stops if that node is powered off.\n`,
+    );
+  if (voters.length === 2)
+    stderr.write(
+      `Warning: ${voters.join(" and ")} are the remaining etcd voters, and a cluster of three demotes one of them too. ` +
+        "The Kubernetes API can stop if either is powered off.\n",
+    );
+}
+
 /** The shortest list of voters that a node reports, because a longer one may be from before the last demotion. */
 function votersOf(seen: readonly Observation[]): readonly string[] {
   const lists = seen
@@ -181,6 +190,6 @@ function isOut(node: string, seen: readonly Observation[]): boolean {
 
 function cannotDemote(node: string, reason: string, { program }: Context): CommandError {
   return new CommandError(`${node} cannot be demoted: ${reason}`, {
-    hint: `${program} drain ${node} --anyway, which leaves fewer etcd voters (three become one); or cancel with ${program} uncordon ${node}`,
+    hint: `${program} drain ${node} --anyway, which leaves fewer etcd voters; or cancel with ${program} uncordon ${node}`,
   });
 }

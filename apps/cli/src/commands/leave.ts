@@ -1,4 +1,3 @@
-import type { NodeStatus } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseWords } from "../arguments.ts";
 import type { Command, Context } from "../command.ts";
@@ -14,11 +13,12 @@ export const leave: Command = {
   details: [
     "The node's pods move to other nodes. It stays out of the cluster across reboots, and keeps its identity and index.",
     "A server is first replaced by a worker; if no worker can replace it, the command fails and shows why.",
-    "It also fails if the node holds the last copy of shared files, even with --anyway.",
+    "A cluster of three nodes continues with one server instead.",
+    "The command also fails if the node holds the last copy of shared files, even with --anyway.",
     "To cancel, interrupt the command before the node stops its workloads.",
     "On a node, omit N. In a lab, N is the machine, for example m2.",
     "",
-    "--anyway   leave without a replacement, so that etcd has fewer voters (three become one); the last server cannot leave",
+    "--anyway   leave without a replacement, so that etcd has fewer voters; the last server cannot leave",
   ],
   async run(args, context) {
     const { positionals, values } = parseWords(
@@ -29,7 +29,7 @@ export const leave: Command = {
     const host = await findHost(positionals[0], context);
     const api = await host.api();
     await requireOtherReplicas(host, context);
-    if (values.anyway === true) warnOfSingleVoter(await api.status(), context);
+    await warnOfFewVoters(api, values.anyway === true, context);
     const finished = new AbortController();
     const progressTask = showProgress(host, context, finished.signal);
     try {
@@ -44,11 +44,16 @@ export const leave: Command = {
 };
 
 /** The warning comes first, because a node that has left cannot see the remaining voters. */
-function warnOfSingleVoter({ name, controlPlane: { voters } }: NodeStatus, context: Context): void {
+async function warnOfFewVoters(api: LocalApi, anyway: boolean, context: Context): Promise<void> {
+  const { name, controlPlane } = await api.status();
+  const { voters } = controlPlane;
   const isVoter = voters.some((voter) => voter.name === name);
   if (!isVoter || voters.length < 2 || voters.length > 3) return;
+  const members = (await api.members()).filter(({ status }) => status !== "left" && status !== "removed");
+  // A larger cluster waits for a replacement.
+  if (members.length > 3 && !anyway) return;
   context.stderr.write(
-    `Warning: unless a worker replaces ${name}, one etcd voter remains. The Kubernetes API stops if that node is powered off.\n`,
+    `Warning: unless a worker replaces ${name}, fewer than three etcd voters remain. The Kubernetes API then stops if one of them is powered off.\n`,
   );
 }
 
