@@ -45,8 +45,9 @@ eventually grep -q "another node" "$seen/database.log"
 ls "$root$data" >"$seen/locked"
 exec 8>&-
 
-# MariaDB is killed while slurmdbd creates its tables.
+# MariaDB is killed while slurmdbd creates its tables. slurmdbd sometimes hangs after that, which SIGSTOP reproduces.
 slowly test -e "$root$data/data/slurm_acct_db/cluster_table.frm"
+kill -STOP "$(cat "$root/run/slurmdbd/slurmdbd.pid")"
 signal_mariadb KILL
 slowly has_record 3
 flock --nonblock "$root$data/lock" echo free >"$seen/lock" || echo held >"$seen/lock"
