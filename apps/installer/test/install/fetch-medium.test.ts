@@ -9,7 +9,7 @@ describe("the memory check of a network boot", () => {
   function check(totalMib: number): string {
     const pc = `. "$1"; total_mib=$2
       memory_mib() { if [ "$1" = MemTotal ]; then echo "$total_mib"; else echo $((total_mib - 200)); fi; }
-      tell() { printf '%s\\n' "$@"; }; sleep() { :; }; poweroff() { echo off; exit; }
+      show_message() { printf '%s\\n' "$@"; }; sleep() { :; }; poweroff() { echo off; exit; }
       check_memory 1900000000 && echo continues`;
     return sh("sh", ["-c", pc, "sh", SCRIPT, String(totalMib)]);
   }
