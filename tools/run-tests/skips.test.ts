@@ -41,7 +41,7 @@ describe("skipped tests", () => {
     { stage: "unit", test: K3S, exitCode: 0 },
     {
       stage: "unit",
-      test: "a suite is not tested here: this machine's kernel has no WireGuard",
+      test: "a suite is not tested here: this host's kernel has no WireGuard",
       exitCode: 0,
     },
     { stage: "unit", test: "a suite is not tested here: it creates a network namespace", exitCode: 1 },

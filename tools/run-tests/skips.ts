@@ -19,7 +19,7 @@ const ALLOWED_SKIPS: readonly AllowedSkip[] = [
     reason: "Debian 13 has no Packer; `make install-prereqs` installs it on Debian 12",
   },
   {
-    title: /this machine's kernel has no WireGuard$/,
+    title: /this host's kernel has no WireGuard$/,
     reason: "the vm stage tests kernel WireGuard in an emulated machine",
   },
   {
