@@ -95,7 +95,7 @@ describe("cluster-os drain", () => {
     const { exitCode, stdout } = await type("drain m2", { lab: new FakeLab(...machines) });
     expect(exitCode).to.equal(0);
     expect(machines[0].ran).to.deep.equal([patchCommand("when-replaced", true), EVICT]);
-    expect(stdout).to.include(`${SECOND} can be powered off`);
+    expect(stdout).to.include(`${SECOND} can be powered off; when it is back, run on a server: `);
   });
 
   it("reduces the number of voters only with --anyway", async () => {

@@ -55,7 +55,7 @@ export const drain: Command = {
     progress.end();
     warnOfFewVoters(voters, context);
     context.stdout.write(
-      `${node} can be powered off; when it is back, run: ${context.program} uncordon ${node}\n`,
+      `${node} can be powered off; when it is back, run on a server: ${context.program} uncordon ${node}\n`,
     );
     return 0;
   },
