@@ -34,7 +34,8 @@ export function podProblem(pods: readonly Pod[]): string | undefined {
         metadata.labels?.["component"] === component && metadata.deletionTimestamp === undefined,
     );
     if (own.some(isReady)) continue;
-    const pod = own.find(({ status }) => status?.phase !== "Failed") ?? own[0];
+    const pod =
+      own.find(({ status }) => status?.phase !== "Failed" && status?.phase !== "Succeeded") ?? own[0];
     return pod
       ? `The pod ${pod.metadata.name} is not ready: ${causeOf(pod)}`
       : `The ${component} has no pod.`;

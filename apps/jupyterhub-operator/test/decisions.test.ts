@@ -166,6 +166,8 @@ describe("Ready", () => {
     expect(podProblem([pod("hub", running), pod("proxy", running)])).to.equal(undefined);
     expect(podProblem([pod("hub", running)])).to.equal("The proxy has no pod.");
     expect(podProblem([pod("hub", pulling)])).to.equal("The pod hub-1 is not ready: ErrImagePull: not found");
+    for (const phase of ["Failed", "Succeeded"])
+      expect(podProblem([pod("hub", { phase }), pod("hub", pulling)]), phase).to.include("ErrImagePull");
   });
 });
 

@@ -50,6 +50,8 @@ describe("the pods that an upgrade leaves behind", () => {
   const rejected = { phase: "Failed", reason: "NodeAffinity" };
   for (const [what, nodeSelector, status, expected] of [
     ["include a pod of the previous build that the kubelet rejected", build, rejected, true],
+    ["include a pod that the kubelet stopped, and that exited with 0", build, { phase: "Succeeded" }, true],
+    ["include a pod that the kubelet killed", build, { phase: "Failed" }, true],
     ["exclude a pod that still runs", build, { phase: "Running" }, false],
     ["exclude a pod that failed for another reason", build, { phase: "Failed", reason: "Evicted" }, false],
     ["exclude a user's rejected pod", { "example.org/fast": "yes" }, rejected, false],
