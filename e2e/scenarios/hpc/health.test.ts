@@ -134,7 +134,10 @@ describe("node health and the MPI network (disruptive)", function () {
     const job = await asUser(`sbatch --parsable ${where} --wrap='${wrap}'`);
     undo.defer(async () => void (await observer.machine.exec(["scancel", job])));
     undo.defer(() => cluster.lab.heal());
-    await eventually("the job runs", () => asUser(`grep -q running ${name}.${cut.name}`));
+    // Read on another node, the file would be shared at the cut, and Ceph would evict `cut` to get it back.
+    await eventually("the job runs", () =>
+      cut.machine.run(["grep", "-q", "running", `/home/${user}/${name}.${cut.name}`]),
+    );
     // `cut` may run the controller too, and the next one would repeat a start that it does not know of.
     await timed("its start is saved", () => isStartSaved(controller.machine, job));
     await timed("and replicated", () => isReplicated(controller.machine, node.machine));
