@@ -94,6 +94,10 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       mon_memory_autotune: false,
       rocksdb_cache_size: "32M",
       mon_osd_cache_size: 50,
+      // After an outage, TCP's backoff revives each connection at another time, and the monitors hold elections until the last is
+      // back. New connections return together. The kernel's client pings every 10 s.
+      ms_connection_idle_timeout: Math.max(30, timeouts.seconds(10)),
+      ms_max_backoff: 3,
     },
     mgr: {
       public_addr: node.address,

@@ -130,3 +130,18 @@ describe("a new metadata server", () => {
     }
   });
 });
+
+describe("a silent connection", () => {
+  it("is replaced only by a monitor, within two minutes but not between the kernel's pings", () => {
+    for (const patience of [1, 3]) {
+      const layout = cephLayout(STORAGE_ROOTS, "x");
+      const conf = renderCephConf({ fsid: "x", node: peer(1), monitorAddresses: [], layout, patience });
+      const sections = conf
+        .split(/^(?=\[)/m)
+        .filter((section) => section.includes("ms_connection_idle_timeout"));
+      expect(sections.map((section) => section.split("\n")[0])).to.deep.equal(["[mon]"]);
+      // Ceph checks once per timeout, so a connection can last twice as long.
+      expect(Number(/^ms_connection_idle_timeout = (\d+)$/m.exec(conf)?.[1])).to.be.within(30, 50);
+    }
+  });
+});
