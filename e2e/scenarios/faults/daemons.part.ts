@@ -41,6 +41,11 @@ const SLURM_WAS_UNRESPONSIVE = /^\/\d+\/metadata\/resourceVersion:/;
 const CONTROLLER_WAS_DOWN =
   /^\/SlurmCluster \/default\/transitions\/(Ready|ControllerAvailable|ConfigApplied):/;
 
+/** node-agent can see a unit between the stop and the start of a restart. systemd merges its request with that start. */
+function startRequestFor(unit: string): RegExp {
+  return new RegExp(`"action":"start-unit".*"unit":"${unit}"`);
+}
+
 /**
  * Every Cluster-OS daemon on a node, with the changes that its restart is expected to cause, apart from its own invocation ID.
  */
@@ -69,6 +74,8 @@ const DAEMONS: Readonly<Record<string, readonly RegExp[]>> = {
   // systemd binds the socket to this service.
   "cluster-os-slurmctld.service": [
     /units\/cluster-os-completions\.socket/,
+    // See startRequestFor.
+    /"action":"start-controller"/,
     SLURM_WAS_UNRESPONSIVE,
     CONTROLLER_WAS_DOWN,
   ],
@@ -151,7 +158,7 @@ export function describeDaemons(byRole: () => MachinesByRole, only?: readonly st
       );
       await timed("its mesh is restored", isMeshBack, MESH_RECOVERY_MS);
       await timed("all Ready", () => allReady(machines().length));
-      await expectNoChanges(since, [new RegExp(`units/${unit}`), ...expected]);
+      await expectNoChanges(since, [new RegExp(`units/${unit}`), startRequestFor(unit), ...expected]);
     });
   }
 
