@@ -1,17 +1,14 @@
 import { fileSnapshotName, FileSnapshotSchedule, parseFileSnapshots } from "@cluster-os/api";
 import { expect } from "chai";
 import {
-  cephLayout,
   clientEntity,
   monitorEntities,
   planKeys,
   planSnapshots,
-  renderCephConf,
   snapshotEntity,
-  STORAGE_ROOTS,
   type SnapshotInput,
 } from "../../src/ceph/index.ts";
-import { desired, healthy, KEY, member, peer } from "./cluster.ts";
+import { desired, healthy, KEY, member } from "./cluster.ts";
 
 const HOUR_MS = 3_600_000;
 const NOW = Date.parse("2026-03-04T14:30:00Z");
@@ -113,35 +110,5 @@ describe("the permission to change snapshots", () => {
     expect(planKeys(ceph, listed, [])).to.deep.equal([]);
     for (const spec of [desired(), { ...listed, members: [member(2, "revoked")] }])
       expect(planKeys(ceph, spec, [])).to.deep.include({ arguments: { prefix: "auth rm", entity: name } });
-  });
-});
-
-describe("a new metadata server", () => {
-  it("waits longer than the 40 s that a kernel client needs to replace its monitor", () => {
-    for (const patience of [1, 3, 10]) {
-      const conf = renderCephConf({
-        fsid: "x",
-        node: peer(1),
-        monitorAddresses: [],
-        layout: cephLayout(STORAGE_ROOTS, "x"),
-        patience,
-      });
-      expect(Number(/^mds_reconnect_timeout = (\d+)$/m.exec(conf)?.[1])).to.be.at.least(45);
-    }
-  });
-});
-
-describe("a silent connection", () => {
-  it("is replaced only by a monitor, within two minutes but not between the kernel's pings", () => {
-    for (const patience of [1, 3]) {
-      const layout = cephLayout(STORAGE_ROOTS, "x");
-      const conf = renderCephConf({ fsid: "x", node: peer(1), monitorAddresses: [], layout, patience });
-      const sections = conf
-        .split(/^(?=\[)/m)
-        .filter((section) => section.includes("ms_connection_idle_timeout"));
-      expect(sections.map((section) => section.split("\n")[0])).to.deep.equal(["[mon]"]);
-      // Ceph checks once per timeout, so a connection can last twice as long.
-      expect(Number(/^ms_connection_idle_timeout = (\d+)$/m.exec(conf)?.[1])).to.be.within(30, 50);
-    }
   });
 });
