@@ -1,9 +1,9 @@
-import type { AutopilotStatus, ClusterStatus } from "@cluster-os/api";
+import { findCondition, type AutopilotStatus, type ClusterStatus } from "@cluster-os/api";
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
 import { clusterNodes, etcdVoters, isReady } from "../../support/nodes.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { bootFreshLab, eventually, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 
 const CONFIG_FILE = "/etc/cluster-os/cluster-os.yaml";
@@ -57,8 +57,13 @@ describe("a cluster that grows from one machine to five and shrinks to three", f
       await timed("three voters", () => haveVoters(3), 4 * MINUTE_MS);
     }
     await timed("autopilot has settled", () => isSettled(3), 2 * MINUTE_MS);
-    const names = (await clusterNodes()).filter(isReady).map(({ metadata }) => metadata.name);
-    expect(names).to.have.length(3);
+    // clusternode-operator's leader may have run on a node that left. Its standby waits for the Lease to expire.
+    await eventually("the nodes' readiness", async () => {
+      const reasons = (await clusterNodes()).map(
+        ({ status }) => findCondition(status?.conditions, "Ready")?.reason,
+      );
+      expect(reasons).to.have.members(["Left", "Left", "NodeReady", "NodeReady", "NodeReady"]);
+    });
   });
 
   it("SLURM's state has moved to the three remaining nodes", () => timed("three replicas", isFailoverReady));
