@@ -121,6 +121,9 @@ function fingerprintOf(object: KubernetesObject): string {
         status: { ...status, conditions, replicas: undefined, savedJobs: undefined },
       });
     }
+    // The condition shows when a failed probe ended.
+    case "APIService":
+      return `${resourceVersion} ${JSON.stringify(status?.conditions)}`;
     default:
       return resourceVersion;
   }
