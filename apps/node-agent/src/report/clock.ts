@@ -20,6 +20,8 @@ interface Query {
   readonly run: string | undefined;
   readonly result: ClockObserved;
   readonly reported: ClockObserved;
+  /** Since when this run of chrony has had the same kind of source. */
+  readonly since: Instant;
 }
 
 /** Caches chrony's state. A restart of chrony or a step of the clock ends the long period of a synchronized clock. */
@@ -43,19 +45,28 @@ export class ClockMonitor {
     if (last) {
       const ageMs = current.at - last.at;
       const isSteady =
-        evaluateClock(last.result).status === "True" &&
+        isSettled(last) &&
         current.run === last.run &&
         Math.abs(current.wallTime - last.wallTime - ageMs) < STEP_MS;
       if (ageMs <= (isSteady ? SYNCHRONIZED_QUERY_MS : QUERY_MS)) return last.reported;
     }
     const result = await this.#source.clock(signal);
-    // A chrony that restarts has no source for some seconds, so only the second such result in a row is reported.
-    const reported = last && hasSource(last.result) && !hasSource(result) ? last.result : result;
-    this.#last = { ...current, result, reported };
+    // A chrony that restarts loses its source for some seconds, so only the second such result in a row is reported.
+    const reported = last && sourceRank(result) < sourceRank(last.result) ? last.result : result;
+    const isSame = last && last.run === current.run && sourceRank(last.result) === sourceRank(result);
+    this.#last = { ...current, result, reported, since: isSame ? last.since : current.at };
     return reported;
   }
 }
 
-function hasSource({ tracking }: ClockObserved): boolean {
-  return tracking?.isOwnClock === true || tracking?.source !== undefined;
+/** A server uses its own clock until chrony trusts a source, which can take a few polls. */
+function isSettled({ result, at, since }: Query): boolean {
+  if (result.tracking?.isOwnClock) return at - since >= SYNCHRONIZED_QUERY_MS;
+  return evaluateClock(result).status === "True";
+}
+
+/** Orders results from no source, through the node's own clock, to another machine. */
+function sourceRank({ tracking }: ClockObserved): number {
+  if (tracking?.source !== undefined) return 2;
+  return tracking?.isOwnClock ? 1 : 0;
 }
