@@ -1,6 +1,6 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClusterNodeObject } from "@cluster-os/api";
+import { findCondition, type ClusterNodeObject } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
 import { CHANGE_FIELD } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
@@ -30,6 +30,9 @@ const COUNTS = "(DaemonSet|Deployment|ReplicaSet|Endpoints|EndpointSlice|PodDisr
 
 /** The API servers probe metrics-server through the mesh, and record a failed probe in this object. */
 const METRICS_PROBE = /^\/APIService \/v1beta1\.metrics\.k8s\.io:/;
+
+/** A connection can die with the interface. An API server's HTTP/2 client pings after 30 s, and gives up after 15 s more. */
+const DEAD_CONNECTION_MS = 45_000;
 
 /**
  * A ClusterNode that was written but is unchanged, including its conditions' timestamps. If node-agent queries SLURM while that
@@ -158,6 +161,8 @@ export function describeDaemons(byRole: () => MachinesByRole, only?: readonly st
       );
       await timed("its mesh is restored", isMeshBack, MESH_RECOVERY_MS);
       await timed("all Ready", () => allReady(machines().length));
+      // Otherwise the next test would see the failed probe.
+      if (expected.includes(METRICS_PROBE)) await delay(DEAD_CONNECTION_MS);
       await expectNoChanges(since, [new RegExp(`units/${unit}`), startRequestFor(unit), ...expected]);
     });
   }
@@ -279,9 +284,14 @@ function problemsOf(nodes: readonly ClusterNodeObject[]): readonly string[] {
   );
   return [
     ...conditions,
+    ...(nodes.filter(usesOwnClock).length > 1 ? ["several servers use their own clocks"] : []),
     ...nodes.flatMap(slurmProblemsOf),
     ...(isOfOneEpoch(nodes) ? [] : ["not all SLURM replicas have the controller's epoch"]),
   ];
+}
+
+function usesOwnClock({ status }: ClusterNodeObject): boolean {
+  return findCondition(status?.conditions, "ClockSynchronized")?.reason === "ReferenceClock";
 }
 
 /** The conditions are not enough: a node that was cut off keeps them until it learns that the controller has moved. */
