@@ -55,10 +55,15 @@ export class Blobs {
     return existsSync(this.#staging);
   }
 
-  /** Serves only the blobs of `images`: containerd also holds images that were pulled with a user's credentials. */
+  /**
+   * Serves only staged blobs and those of `images`: containerd also holds images that were pulled with a user's credentials.
+   * An upload need not be in `images`, because other nodes can read the new list before this one.
+   */
   async serve({ image, blob, offset }: BlobRequest, images: readonly ImportedImage[]): Promise<Uint8Array> {
     const [manifest, path] = [this.#find(image), this.#find(blob)];
-    if (manifest && path && images.flatMap(variantsOf).some(({ digest }) => digest === image)) {
+    const isStaged = [manifest, path].every((file) => file?.startsWith(this.#staging));
+    const isListed = images.flatMap(variantsOf).some(({ digest }) => digest === image);
+    if (manifest && path && (isStaged || isListed)) {
       const { config, layers } = await readManifest(manifest);
       if (blob === image || [config, ...layers].some(({ digest }) => digest === blob))
         return readChunk(path, offset, CHUNK_BYTES);

@@ -132,7 +132,7 @@ export class ImagesModule implements Module {
       this.#logger.info("the imported images changed", { report });
     this.#report = report;
     const failures = report.some(({ problem }) => problem !== undefined) ? (last?.failures ?? 0) + 1 : 0;
-    // The first attempt can fail only because the node with the blobs has not yet read the list.
+    // A single failure is not reported, because it would end `image import` although the retry may succeed.
     await this.#publish(
       report.filter(({ problem }) => problem === undefined || failures > 1),
       signal,
