@@ -18,10 +18,10 @@ export async function reconcileRestEndpoints(
 
 /** Compares the fields that affect routing. */
 function isSame(present: EndpointSlice, desired: EndpointSlice): boolean {
-  const view = ({ metadata, addressType, endpoints = [], ports }: EndpointSlice) => ({
+  const view = ({ metadata, addressType, endpoints, ports }: EndpointSlice) => ({
     service: metadata.labels?.[SERVICE_LABEL],
     addressType,
-    endpoints: endpoints.map(({ addresses, conditions }) => [addresses, conditions?.ready]),
+    endpoints: (endpoints ?? []).map(({ addresses, conditions }) => [addresses, conditions?.ready]),
     ports: ports?.map(({ name, port, protocol }) => [name, port, protocol]),
   });
   return isDeepStrictEqual(view(present), view(desired));

@@ -15,6 +15,7 @@ export interface Secret extends KubeObject {
 /** An EndpointSlice of discovery.k8s.io/v1: the backends of a Service. */
 export interface EndpointSlice extends KubeObject {
   readonly addressType: "IPv4" | "IPv6" | "FQDN";
+  /** The API server returns null instead of an empty list. */
   readonly endpoints?: readonly {
     readonly addresses: readonly string[];
     readonly conditions?: { readonly ready?: boolean };
