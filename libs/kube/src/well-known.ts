@@ -12,15 +12,23 @@ export interface Secret extends KubeObject {
   readonly immutable?: boolean;
 }
 
-/** An EndpointSlice of discovery.k8s.io/v1: the backends of a Service. */
+/** An EndpointSlice of discovery.k8s.io/v1: the backends of a Service. The API server returns its empty lists as null. */
 export interface EndpointSlice extends KubeObject {
   readonly addressType: "IPv4" | "IPv6" | "FQDN";
-  /** The API server returns null instead of an empty list. */
-  readonly endpoints?: readonly {
-    readonly addresses: readonly string[];
-    readonly conditions?: { readonly ready?: boolean };
-  }[];
-  readonly ports?: readonly { readonly name?: string; readonly port?: number; readonly protocol?: string }[];
+  readonly endpoints?: readonly Endpoint[] | null;
+  readonly ports?: readonly EndpointPort[] | null;
+}
+
+interface Endpoint {
+  readonly addresses: readonly string[];
+  readonly nodeName?: string;
+  readonly conditions?: { readonly ready?: boolean };
+}
+
+interface EndpointPort {
+  readonly name?: string;
+  readonly port?: number;
+  readonly protocol?: string;
 }
 
 /** The fields of a Node that this project reads or writes. */

@@ -4,19 +4,13 @@ import { RESOURCES, type KubeObject, type Resource } from "@cluster-os/kube";
 import type { AddonContext, AddonController } from "./context.ts";
 import { planLoadBalancers, type Assignment, type Service } from "./plan-load-balancers.ts";
 
-interface Slice extends KubeObject {
-  readonly endpoints?:
-    readonly { readonly nodeName?: string; readonly conditions?: { readonly ready?: boolean } }[] | null;
-}
-
 const SERVICES = RESOURCES.service as Resource<KubeObject> as Resource<Service>;
-const SLICES = RESOURCES.endpointSlice as Resource<KubeObject> as Resource<Slice>;
 
 /** Writes the nodes' addresses into LoadBalancer Services. kube-proxy then forwards their ports, and bootstrap opens them. */
 export const loadBalancers: AddonController = (context) => {
   const store = context.watch({ resource: SERVICES });
   const slices = context.watch({
-    resource: SLICES,
+    resource: RESOURCES.endpointSlice,
     selection: { labelSelector: "!service.kubernetes.io/headless" },
   });
   const endpointNodes = ({ metadata: { name, namespace } }: Service): readonly string[] =>
