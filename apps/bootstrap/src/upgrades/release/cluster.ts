@@ -28,7 +28,7 @@ export async function orderPeer(
   const [topic, what] = isUpdate(order.release)
     ? [
         UPDATE_TOPIC,
-        "its version of Cluster-OS cannot take part in Debian updates; upgrade it with a bundle first",
+        "its version of Cluster-OS does not support Debian updates; upgrade it with a bundle first",
       ]
     : [RELEASE_TOPIC, "its version cannot install bundles; install the packages there with dpkg"];
   try {

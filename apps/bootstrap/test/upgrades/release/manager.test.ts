@@ -129,7 +129,7 @@ describe("Debian updates between a server and a worker", () => {
     await lead();
     isWorkerOld = false;
     await lead();
-    expect((await server.report()).what).to.include("cannot take part in Debian updates");
+    expect((await server.report()).what).to.include("does not support Debian updates");
     expect(server.isUpdateUnfinished).to.equal(true);
     await server.cancel();
     await lead();
