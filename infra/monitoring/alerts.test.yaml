@@ -119,3 +119,23 @@ tests:
       - { series: "cluster_os_storage_disabled", values: 0 1x10 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 10m, exp_samples: [] }
+  - name: only a controller that keeps failing without a success is reported
+    interval: 1m
+    input_series:
+      - series: 'controller_runtime_reconcile_total{controller="stuck",result="success"}'
+        values: 5x60
+      - series: 'controller_runtime_reconcile_total{controller="stuck",result="error"}'
+        values: 1+1x4 6x16 7x16 8x16 9x4
+      - series: 'controller_runtime_reconcile_total{controller="busy",result="requeue_after"}'
+        values: 1+1x60
+      - series: 'controller_runtime_reconcile_total{controller="busy",result="error"}'
+        values: 1+1x60
+      - series: 'controller_runtime_reconcile_total{controller="recovered",result="error"}'
+        values: 1+1x10 11x49
+      - series: 'controller_runtime_reconcile_total{controller="recovered",result="success"}'
+        values: 1x10 2x49
+    promql_expr_test:
+      - expr: count by (alertname, controller) (max_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 60m
+        exp_samples:
+          - { labels: '{alertname="OperatorFailing",controller="stuck"}', value: 1 }

@@ -65,6 +65,13 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has no leader; see kubectl get pods --namespace=cluster-os"
+      # Retries are up to 17 minutes apart. `for` is longer than the errors' window, so one short outage cannot fire it.
+      - alert: OperatorFailing
+        expr: sum by (job, controller) (increase(controller_runtime_reconcile_total{result="error"}[20m])) > 0 unless sum by (job, controller) (increase(controller_runtime_reconcile_total{result!="error"}[5m])) > 0
+        for: 25m
+        labels: { severity: critical }
+        annotations:
+          summary: "the {{ $labels.controller }} controller of {{ $labels.job }} fails in every pass, so its resources may show an old status; see kubectl logs --namespace=cluster-os --all-pods service/{{ $labels.job }}"
   - name: services
     rules:
       - alert: SlurmNotReady
