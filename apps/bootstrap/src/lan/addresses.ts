@@ -57,16 +57,20 @@ export function withPreviousAddress(
   return { name, status, address, description: { lan: { addresses: [previous], isTranslated: true } } };
 }
 
+export function isLive({ member: { status } }: LanMember): boolean {
+  return status === "alive" || status === "suspect";
+}
+
+/** The address from which a member gossips, and those that it reports. */
+export function addressesOf({ member }: LanMember): readonly string[] {
+  return [hostOf(member.address), ...(member.description?.lan?.addresses ?? [])];
+}
+
 /** Checks the claims of the other members. Failed members do not count, because DHCP may have reassigned their addresses. */
 export function checkClaims(host: HostLan, others: readonly LanMember[]): readonly Claim[] {
-  const live = others.filter(({ member: { status } }) => status === "alive" || status === "suspect");
+  const live = others.filter(isLive);
   const users = Map.groupBy(
-    live.flatMap(({ member }) =>
-      [hostOf(member.address), ...(member.description?.lan?.addresses ?? [])].map((address) => ({
-        address,
-        member,
-      })),
-    ),
+    live.flatMap((one) => addressesOf(one).map((address) => ({ address, member: one.member }))),
     ({ address }) => address,
   );
   const unknown = live.find(

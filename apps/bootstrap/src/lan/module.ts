@@ -14,11 +14,14 @@ import {
   type HostLan,
   type LanMember,
 } from "./addresses.ts";
+import { FailureGrace } from "./failure-grace.ts";
 import { planTranslation } from "./plan.ts";
 import { LanTable } from "./table.ts";
 
 /** Merges the changes of many members, as when a cluster boots, into one run of nft. */
 const MERGE_MS = 1_000;
+/** Long enough for systemd to restart a member's bootstrap. */
+const FAILURE_GRACE_MS = 30_000;
 
 export interface LanModule extends Module {
   /** Removes the rules. Stop the loops first. */
@@ -30,11 +33,12 @@ export function lanModule(
   context: ModuleContext,
   { firewall }: { readonly firewall: FirewallModule },
 ): LanModule {
-  const { view, viewChanged, description, config } = context;
+  const { view, viewChanged, description, config, clock, timeouts } = context;
   const { lanDriver, events } = context.firewall;
   if (!lanDriver) return { remove: () => Promise.resolve() };
   const logger = context.logger.child({ part: "lan" });
   const table = new LanTable(lanDriver, logger);
+  const grace = new FailureGrace(timeouts.ms(FAILURE_GRACE_MS));
   let logged = new Set<string | undefined>();
   const logRejected = (claims: readonly Claim[]): void => {
     for (const [problem, rejected] of Map.groupBy(claims, (claim) => claim.problem)) {
@@ -47,13 +51,13 @@ export function lanModule(
     }
     logged = new Set(claims.map(({ problem }) => problem));
   };
-  const round = async (): Promise<void> => {
+  const round = async (): Promise<number | undefined> => {
     // Until then a member looks like a new node, and removing its rules would interrupt connections.
-    if (!view.isLoaded) return;
+    if (!view.isLoaded) return undefined;
     const host = readHostLan();
     const addresses = ownAddresses(host);
     const [address] = addresses;
-    const claims = checkClaims(host, otherMembers(context, await table.peers()));
+    const claims = checkClaims(host, otherMembers(context, await table.peers(), grace));
     logRejected(claims);
     try {
       const desired = planTranslation({
@@ -72,6 +76,7 @@ export function lanModule(
         lan: { addresses, isTranslated: address !== undefined && address === table.address },
       });
     }
+    return grace.remainingMs(clock.now());
   };
   const members = () =>
     view.members().map(({ member }) => [member.status, member.address, member.description?.lan]);
@@ -85,17 +90,20 @@ export function lanModule(
 }
 
 function otherMembers(
-  { self, view }: ModuleContext,
+  { self, view, clock }: ModuleContext,
   previous: ReadonlyMap<string, string>,
+  grace: FailureGrace,
 ): readonly LanMember[] {
   const { addressPlan } = view;
+  const translated = (index: number): string | undefined =>
+    addressPlan && previous.get(lanAlias(addressPlan, index));
   const members = new Map(view.members().map(({ member }) => [member.nodeId, member]));
-  return view.roster().flatMap(({ nodeId, index }) => {
+  const others = view.roster().flatMap(({ nodeId, index }) => {
     if (!addressPlan || nodeId === self) return [];
-    const address = previous.get(lanAlias(addressPlan, index));
-    const member = withPreviousAddress(nodeName(nodeId), members.get(nodeId), address);
+    const member = withPreviousAddress(nodeName(nodeId), members.get(nodeId), translated(index));
     return member ? [{ index, member }] : [];
   });
+  return grace.apply(others, translated, clock.now());
 }
 
 function readHostLan(): HostLan {

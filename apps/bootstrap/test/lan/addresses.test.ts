@@ -1,5 +1,5 @@
 import { parseGateways } from "@cluster-os/mesh";
-import { silentLogger } from "@cluster-os/std";
+import { silentLogger, type Instant } from "@cluster-os/std";
 import { expect } from "chai";
 import {
   checkClaims,
@@ -8,6 +8,7 @@ import {
   type HostLan,
   type LanMember,
 } from "../../src/lan/addresses.ts";
+import { FailureGrace } from "../../src/lan/failure-grace.ts";
 import { planTranslation, type TranslationInput } from "../../src/lan/plan.ts";
 import { LanTable } from "../../src/lan/table.ts";
 
@@ -82,6 +83,51 @@ describe("LAN addresses", () => {
     expect(old("192.0.2.30")).to.deep.equal([undefined]);
     expect(old(ADDRESS)[0]).to.contain("n3 has the same");
     expect(old("[fe80::3%eth0]")[0]).to.contain("upgrade that node");
+  });
+});
+
+describe("a failed member's LAN address", () => {
+  const alive = member(2, [ADDRESS]);
+  const failed = member(2, [ADDRESS], { status: "failed" });
+  let grace: FailureGrace;
+  let table: Map<number, string>;
+
+  beforeEach(() => {
+    grace = new FailureGrace(30);
+    table = new Map([[2, ADDRESS]]);
+  });
+
+  /** Runs a pass, and returns the indexes whose addresses are translated. */
+  function pass(now: number, ...members: LanMember[]) {
+    const others = grace.apply(members, (index) => table.get(index), now as Instant);
+    const accepted = checkClaims(host, others).filter(({ problem }) => problem === undefined);
+    table = new Map(accepted.map(({ index, address }) => [index, address]));
+    return [...table.keys()];
+  }
+
+  it("stays translated through each restart of its bootstrap", () => {
+    const starting = member(2, [], { description: { lan: { addresses: [] } } }).member;
+    for (const now of [0, 100]) {
+      expect(pass(now, failed)).to.deep.equal([2]);
+      const restarted = withPreviousAddress("n2", starting, table.get(2)) ?? expect.fail();
+      expect(pass(now + 5, { index: 2, member: restarted })).to.deep.equal([2]);
+      expect(pass(now + 7, alive)).to.deep.equal([2]);
+    }
+  });
+
+  it("is released when the grace period ends", () => {
+    expect([pass(0, failed), pass(20, failed)]).to.deep.equal([[2], [2]]);
+    expect(grace.remainingMs(20 as Instant)).to.equal(10);
+    expect([pass(30, failed), pass(31, failed)]).to.deep.equal([[], []]);
+    expect(grace.remainingMs(31 as Instant)).to.equal(undefined);
+  });
+
+  it("goes at once to a live member that has it", () => {
+    expect([pass(0, failed), pass(1, failed, member(3, [ADDRESS]))]).to.deep.equal([[2], [3]]);
+  });
+
+  it("is released at once if the member has left", () => {
+    expect(pass(0, member(2, [ADDRESS], { status: "left" }))).to.deep.equal([]);
   });
 });
 
