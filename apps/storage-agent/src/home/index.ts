@@ -195,6 +195,6 @@ class Home implements StorageComponent<HomeStatus> {
     const message = detail?.slice(0, 1024);
     if (this.#status?.state === state && this.#status.message === message) return;
     this.#status = { state, ...(message !== undefined && { message }) };
-    this.#context.logger.info("the state of /home changed", this.#status);
+    this.#context.logger.info("the state of /home changed", { state, detail: message });
   }
 }

@@ -76,10 +76,19 @@ export async function readActivity(accounts: readonly Account[]): Promise<Activi
     const isJob = status.startsWith("Name:\tslurmstepd\n") && !(await isScopeHolder(pid));
     if ((account === undefined && !isJob) || /^State:\tZ.*^Threads:\t1$/ms.test(status)) continue;
     if ((await readlink(`/proc/${pid}/ns/pid`).catch(() => namespace)) !== namespace) continue;
-    if (account !== undefined) users.add(account.name);
+    if (account !== undefined && !(await isUserManager(pid, status))) users.add(account.name);
     hasJobs ||= isJob;
   }
   return { users: [...users].sort(), hasJobs };
+}
+
+/**
+ * A user's systemd instance and its PAM helper keep no file of the home open. They can outlive the last session indefinitely:
+ * with lingering, or if systemd misses the session's end, as in a container with cgroup v1. The services that they run still count.
+ */
+async function isUserManager(pid: string, status: string): Promise<boolean> {
+  if (!/^Name:\t(systemd|\(sd-pam\))\n/.test(status)) return false;
+  return (await readlink(`/proc/${pid}/cwd`).catch(() => "")) === "/";
 }
 
 /** With cgroup v2, a permanent `slurmstepd infinity` keeps SLURM's systemd scope alive. */

@@ -1,4 +1,12 @@
-import { existsSync, linkSync, readdirSync, readlinkSync, statSync, symlinkSync } from "node:fs";
+import {
+  copyFileSync,
+  existsSync,
+  linkSync,
+  readdirSync,
+  readlinkSync,
+  statSync,
+  symlinkSync,
+} from "node:fs";
 import { expect } from "chai";
 import { ANN, Node, read, sh, start, startJob, useWorld, WAIT, write } from "./nodes.ts";
 
@@ -116,6 +124,18 @@ describe("the switch to the shared /home", () => {
     const stop = await startJob(world.base, "infinity");
     expect(await node.reconcile().finally(stop)).to.eql({ state: "Shared" });
   });
+
+  for (const name of ["systemd", "(sd-pam)"]) {
+    it(`does not wait for a user's ${name}, unless it works in a directory`, async () => {
+      node.addLocalHome({ a: "a" });
+      const program = `${world.base}/${name}`;
+      copyFileSync("/bin/sh", program);
+      const stopBusy = await start(program, ["-c", `cd /tmp; ${WAIT[1]}`], ANN);
+      expect(await node.reconcile().finally(stopBusy)).to.include({ state: "Waiting" });
+      const stopIdle = await start(program, WAIT, ANN);
+      expect(await node.reconcile().finally(stopIdle)).to.eql({ state: "Shared" });
+    });
+  }
 
   const obstacles = {
     "must log out of this node and stop their processes: ann": () => start("sh", WAIT, ANN),
