@@ -1,5 +1,5 @@
 import { parseGateways } from "@cluster-os/mesh";
-import { silentLogger, type Instant } from "@cluster-os/std";
+import { silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import {
   checkClaims,
@@ -99,7 +99,7 @@ describe("a failed member's LAN address", () => {
 
   /** Runs a pass, and returns the indexes whose addresses are translated. */
   function pass(now: number, ...members: LanMember[]) {
-    const others = grace.apply(members, (index) => table.get(index), now as Instant);
+    const others = grace.apply(members, (index) => table.get(index), now);
     const accepted = checkClaims(host, others).filter(({ problem }) => problem === undefined);
     table = new Map(accepted.map(({ index, address }) => [index, address]));
     return [...table.keys()];
@@ -117,9 +117,9 @@ describe("a failed member's LAN address", () => {
 
   it("is released when the grace period ends", () => {
     expect([pass(0, failed), pass(20, failed)]).to.deep.equal([[2], [2]]);
-    expect(grace.remainingMs(20 as Instant)).to.equal(10);
+    expect(grace.remainingMs(20)).to.equal(10);
     expect([pass(30, failed), pass(31, failed)]).to.deep.equal([[], []]);
-    expect(grace.remainingMs(31 as Instant)).to.equal(undefined);
+    expect(grace.remainingMs(31)).to.equal(undefined);
   });
 
   it("goes at once to a live member that has it", () => {
