@@ -83,8 +83,8 @@ describe("local homes become one shared /home", function () {
   it("grows to two replicas, then three, without losing a write", async () => {
     stream = new WriteStream(node(0).machine);
     await stream.start();
-    // A user's idle systemd instance must not delay the switch.
-    await node(1).machine.run(["loginctl", "enable-linger", USER]);
+    // A user's idle systemd instance must not delay the switch. logind serves only callers in the node's cgroups.
+    await node(1).machine.run(["systemd-run", "--wait", "loginctl", "enable-linger", USER]);
     await node(1).machine.run(["sh", "-c", `systemctl start user@$(id --user ${USER}).service`]);
     await install(node(1));
     await switched(node(1));
