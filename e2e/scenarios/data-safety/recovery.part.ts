@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { clusterOs, must } from "../../support/cluster-os.ts";
 import { expectStatus, readChecksums, recoverStorage, writeRandomFiles } from "../../support/recovery.ts";
 import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
-import { isRedundant } from "../../support/storage.ts";
+import { hasSharedHome, isRedundant, storageStatus } from "../../support/storage.ts";
 
 const DIRECTORY = "/home/ada/thesis";
 const DOWN = /Storage: not available .*recover --storage/;
@@ -16,8 +16,11 @@ export function recovery(lab: Lab): void {
   it("reports that storage is down after the loss of two nodes, and names the recovery", async () => {
     const [first, second, third] = (await lab.machines()) as readonly [Machine, Machine, Machine];
     survivor = first;
-    await timed("three replicas", isRedundant, 3 * MINUTE_MS);
+    // The previous part has just restarted a node, which Ceph may not have noticed yet.
+    for (const machine of [first, second, third])
+      await timed(`/home on ${machine.name}`, () => hasSharedHome(machine), 3 * MINUTE_MS);
     checksums = await writeRandomFiles(second, DIRECTORY);
+    await waitForReplicas();
     await Promise.all([second.kill(), third.kill()]);
     await expectStatus(DOWN);
     await expectStatus(/SLURM: unknown since/);
@@ -40,4 +43,12 @@ export function recovery(lab: Lab): void {
     expect(await writeRandomFiles(survivor, "/shared/after-recovery")).to.include("file-40");
     await expectStatus(/Storage: available, .*1 copy on 1 node, not redundant/, 5 * MINUTE_MS);
   }).timeout(15 * MINUTE_MS);
+}
+
+/** Waits until a report from after this call shows three replicas of every file. */
+async function waitForReplicas(): Promise<void> {
+  const since = Date.now();
+  const isReplicated = async (): Promise<boolean> =>
+    Date.parse((await storageStatus()).observedAt ?? "") > since && (await isRedundant());
+  await timed("three replicas", isReplicated, 3 * MINUTE_MS);
 }
