@@ -26,6 +26,26 @@ export const STORAGE_CASES: readonly { name: string; change: Partial<HostFacts>;
     expected: ["storage-unavailable error: no quorum"],
   },
   {
+    name: "a lost Ceph quorum while the API is down and the mount still responds",
+    change: storage(undefined, { monitor: "OutOfQuorum" }),
+    expected: ["storage-unavailable error: Ceph monitor has no quorum"],
+  },
+  {
+    name: "a lost Ceph quorum and a stalled mount, once",
+    change: storage(undefined, { ...STALLED, monitor: "OutOfQuorum" }),
+    expected: ["storage-unavailable error: Ceph monitor has no quorum"],
+  },
+  {
+    name: "no storage outage if only this node's monitor is out of the quorum",
+    change: storage(filesystem(3), { monitor: "OutOfQuorum" }),
+    expected: [],
+  },
+  {
+    name: "no storage outage if only the API is down",
+    change: storage(undefined, { monitor: "InQuorum" }),
+    expected: [],
+  },
+  {
     name: "storage that is nearly full and lacks copies",
     change: storage(filesystem(3, {}, "NearFull", "Redundant")),
     expected: ["storage-near-full warning: 12Gi of 100Gi", "storage-degraded warning: details of Redundant"],

@@ -24,7 +24,9 @@ export function recovery(lab: Lab): void {
     await Promise.all([second.kill(), third.kill()]);
     await expectStatus(DOWN);
     await expectStatus(/SLURM: unknown since/);
-    expect((await clusterOs(["doctor", survivor.name])).stdout).to.match(/recover\s+--storage/);
+    const { stdout: findings } = await clusterOs(["doctor", survivor.name]);
+    expect(findings, "Ceph's recovery").to.match(/recover\s+--storage/);
+    expect(findings, "etcd's recovery").to.match(/`cluster-os\s+recover`/);
   }).timeout(10 * MINUTE_MS);
 
   it("shows no old report when the API is back", async () => {

@@ -182,7 +182,8 @@ export const CATALOGUE = {
   "etcd-unhealthy": {
     severity: "error",
     means: "an etcd voter is not responding; without quorum, the API rejects writes",
-    remedy: "bring that node back, and check `journalctl -u kubelet` on it",
+    remedy:
+      "bring that node back, and check `journalctl -u kubelet` on it; if the quorum is permanently lost, run `cluster-os recover`",
   },
   "incompatible-version": {
     severity: "error",

@@ -11,7 +11,9 @@ import type { HostFacts } from "../facts.ts";
 export function checkStorage({ storage, status, cluster, nowMs }: HostFacts): readonly Finding[] {
   if (storage === undefined || storage.filesystem?.spec?.disabled === true) return [];
   const { report, filesystem } = storage;
-  const ofFilesystem = checkFilesystem(currentFilesystem(filesystem, { status, cluster, nowMs }));
+  const ofFilesystem = filesystem
+    ? checkFilesystem(currentFilesystem(filesystem, { status, cluster, nowMs }))
+    : checkQuorum(report);
   const isDownKnown = ofFilesystem.some(({ kind }) => kind === "storage-unavailable");
   const ofNode = report === undefined ? [] : checkNode(report);
   return [...ofFilesystem, ...ofNode.filter(({ kind }) => !isDownKnown || kind !== "storage-unavailable")];
@@ -40,6 +42,12 @@ function checkFilesystem(filesystem: SharedFilesystemObject | undefined): readon
   if (ready?.status === "True" && redundant?.status === "False" && canBeRedundant)
     findings.push(finding("storage-degraded", `shared files lack copies: ${redundant.message}`));
   return findings;
+}
+
+/** Without the API, only the monitor may show an outage: the mount can keep responding to its probe after the quorum is lost. */
+function checkQuorum(report: StorageNodeStatus | undefined): readonly Finding[] {
+  if (report?.monitor !== "OutOfQuorum") return [];
+  return [finding("storage-unavailable", "this node's Ceph monitor has no quorum")];
 }
 
 function checkNode({ mount, home, message }: StorageNodeStatus): readonly Finding[] {
