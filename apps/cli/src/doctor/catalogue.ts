@@ -183,7 +183,7 @@ export const CATALOGUE = {
     severity: "error",
     means: "an etcd voter is not responding; without quorum, the API rejects writes",
     remedy:
-      "bring that node back, and check `journalctl -u kubelet` on it; if the quorum is permanently lost, run `cluster-os recover`",
+      "bring that node back, and check `journalctl -u kubelet` on it; if the quorum is permanently lost, run `cluster-os recover` on a surviving server",
   },
   "incompatible-version": {
     severity: "error",
