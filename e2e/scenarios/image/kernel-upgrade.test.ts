@@ -68,7 +68,8 @@ function kernelPackages(): Promise<string> {
 
 /** Waits until upgrade-node has ended, which must be in this phase and with GRUB's usual default. */
 async function untilFinished(phase: string): Promise<void> {
-  const unit = ["systemctl", "show", "--value", "--property=UnitFileState", "cluster-os-upgrade.service"];
+  // The property UnitFileState is cached until systemd reloads, which upgrade-node does not request.
+  const unit = ["sh", "-c", "systemctl is-enabled cluster-os-upgrade.service || true"];
   await pc.until("the end of the attempt", async () => (await pc.run(...unit)) === "disabled", 40, SELDOM_MS);
   expect(await pc.run("cat", `${ATTEMPT}/phase`), await pc.run("cat", `${ATTEMPT}/log`)).to.equal(phase);
   expect(await pc.run("ls", "/etc/default/grub.d")).not.to.include(KERNEL_PIN);
