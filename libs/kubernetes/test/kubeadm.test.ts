@@ -406,6 +406,25 @@ describe("the certificates of a kubeadm server", () => {
     for (const command of host(1).commands) expect(command.args.join(" ")).to.not.include("a key");
   });
 
+  it("are renewed after their expiry without replacing a pod, also after an interruption at any step", async () => {
+    for (let interruption = 1, isComplete = false; !isComplete; interruption += 1) {
+      const { host, on, restarted } = await oldServer();
+      host(1).issueCertificates(certificateExpiring("2026-11-20"));
+      const stop = new AbortController();
+      let commands = 0;
+      host(1).afterCommand = () => ++commands === interruption && stop.abort(new Error("power"));
+      await on(1)
+        .renewCertificates(stop.signal)
+        .catch(() => undefined);
+      isComplete = !stop.signal.aborted;
+      if (!isComplete && (await on(1).certificates()) !== "current")
+        await restarted(1).renewCertificates(signal);
+      expect(await on(1).certificates()).to.equal("current");
+      expect(host(1).trace.join("\n")).not.to.include(PATHS.manifests);
+      expect(host(1).killed.size).to.equal(4);
+    }
+  });
+
   it("are unchanged if kubeadm fails", async () => {
     const { host, on } = await oldServer();
     const before = new Map(host(1).files);

@@ -9,7 +9,7 @@ import {
 import { renderRenewalConfiguration } from "../../render/kubeadm.ts";
 import { stampOf, withStamp } from "../../render/stamp.ts";
 import { CONTROL_PLANE_PODS, PATHS } from "../../settings.ts";
-import { runningContainers } from "./containers.ts";
+import { killContainers, runningContainers } from "./containers.ts";
 import { kubeadm, runConcurrently, type Context } from "../context.ts";
 import { readServerFile } from "./credentials.ts";
 import { readPlacement } from "./host-setup.ts";
@@ -54,7 +54,7 @@ const ALL_KUBECONFIGS = [
 
 /**
  * Marks a renewal in progress and holds a backup of the old files. kubeadm replaces them one by one and not atomically, so a
- * power cut can leave partial files. The backup is emptied once all new files are complete. The file is in the PKI directory, so
+ * power cut can leave partial files. The backup is emptied before the restarts in order. The file is in the PKI directory, so
  * that it is wiped when the node stops being a server.
  */
 const RENEWAL_JOURNAL = `${PKI}/renewal.json`;
@@ -63,20 +63,42 @@ type Backup = z.infer<typeof Backup>;
 
 /** Returns the state of a server's certificates. A worker has only the kubelet's, which the kubelet renews itself. */
 export async function certificateState(context: Context): Promise<CertificateState> {
-  const { host, clock, certificateLifeMs } = context;
+  const { host } = context;
   if ((await host.readFile(`${PATHS.manifests}/kube-apiserver.yaml`)) === undefined) return "current";
   if ((await host.readFile(RENEWAL_JOURNAL)) !== undefined) return "begun";
+  return stateOfFiles(context);
+}
+
+async function stateOfFiles(context: Context): Promise<CertificateState> {
+  const { clock, certificateLifeMs } = context;
   const expiries = (await readCertificates(context)).map(certificateExpiry);
   return evaluateCertificates(expiries, { wallTime: clock.wallTime(), lifeMs: certificateLifeMs() });
 }
 
-/** Renews all certificates, and restarts the control-plane components in order so that they load them. */
+/** Renews all certificates, and restarts the control-plane components so that they load them. */
 export async function renewCertificates(context: Context, signal: AbortSignal): Promise<void> {
   const { host } = context;
-  const placement = await readPlacement(context);
   const saved = await host.readFile(RENEWAL_JOURNAL);
-  if (saved !== "{}")
-    await renewFiles(context, saved === undefined ? undefined : Backup.parse(JSON.parse(saved)), signal);
+  if (saved !== undefined) await restoreBackup(context, Backup.parse(JSON.parse(saved)));
+  const hasExpired = (await stateOfFiles(context)) === "expired";
+  if (hasExpired || saved !== "{}") await renewFiles(context, signal);
+  if (hasExpired) {
+    // A kubelet replaces no pod until it has reached the API, which may need these certificates. It does restart a container
+    // that has exited, if the manifest is unchanged.
+    await killContainers(context, CONTROL_PLANE_PODS, signal);
+  } else {
+    await host.writeFile(RENEWAL_JOURNAL, "{}", 0o600);
+    await restartInOrder(context, signal);
+  }
+  await host.remove(RENEWAL_JOURNAL);
+  const state = await certificateState(context);
+  if (state !== "current") {
+    throw new KubernetesError(`kubeadm renewed this server's certificates, but they are still ${state}`);
+  }
+}
+
+async function restartInOrder(context: Context, signal: AbortSignal): Promise<void> {
+  const placement = await readPlacement(context);
   await restart(context, "etcd", signal);
   await waitForLocalEtcd(context, placement.nodeName, signal);
   await restart(context, "kube-apiserver", signal);
@@ -86,18 +108,12 @@ export async function renewCertificates(context: Context, signal: AbortSignal): 
     (both) => restart(context, "kube-controller-manager", both),
     (both) => restart(context, "kube-scheduler", both),
   );
-  await host.remove(RENEWAL_JOURNAL);
-  const state = await certificateState(context);
-  if (state !== "current") {
-    throw new KubernetesError(`kubeadm renewed this server's certificates, but they are still ${state}`);
-  }
 }
 
-/** Renews the files, and restores the old ones if kubeadm fails. `saved` is the backup of an interrupted attempt. */
-async function renewFiles(context: Context, saved: Backup | undefined, signal: AbortSignal): Promise<void> {
+/** Backs up the files and renews them. Restores the old ones if kubeadm fails. */
+async function renewFiles(context: Context, signal: AbortSignal): Promise<void> {
   const { host } = context;
-  if (saved) await restoreBackup(context, saved);
-  const before = saved ?? (await readAll(context));
+  const before = await readAll(context);
   await host.writeFile(RENEWAL_JOURNAL, JSON.stringify(before), 0o600);
   const configuration = renderRenewalConfiguration(
     await installedVersion(context),
@@ -114,7 +130,6 @@ async function renewFiles(context: Context, saved: Backup | undefined, signal: A
     throw error;
   }
   await flush(context, signal);
-  await host.writeFile(RENEWAL_JOURNAL, "{}", 0o600);
 }
 
 /** Reads all files that kubeadm is about to replace, keyed by path. */

@@ -1,4 +1,4 @@
-import type { Context } from "../context.ts";
+import { attempt, type Context } from "../context.ts";
 import { execute } from "../host/programs.ts";
 
 /** IDs of the running containers of these static pods. A user's own container may be called `etcd` as well. */
@@ -17,6 +17,16 @@ export async function runningContainers(
   );
   const running = new Set(await runningTasks(context, signal));
   return known.split("\n").filter((id) => running.has(id));
+}
+
+/** Kills the running containers of these static pods. One that has exited meanwhile is no error. */
+export async function killContainers(
+  context: Context,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  for (const id of await runningContainers(context, names, signal))
+    await attempt(context, "ctr", ["-n", "k8s.io", "tasks", "kill", "--signal", "SIGKILL", id], signal);
 }
 
 /** IDs of all running containers, including those that only hold a pod's namespaces. */

@@ -1,8 +1,11 @@
 import { CONTROL_PLANE_PODS, PATHS, UNITS } from "../../settings.ts";
-import { runningContainers } from "./containers.ts";
-import { attempt, type Context } from "../context.ts";
+import { killContainers, runningContainers } from "./containers.ts";
+import type { Context } from "../context.ts";
 import { systemctl } from "../host/programs.ts";
 import { pollOn } from "../host/timeouts.ts";
+
+/** Longer than the pods' grace period of 30 s. */
+const STOP_TIMEOUT_MS = 45_000;
 
 /** Replaces a static pod's manifest atomically, which makes the kubelet restart the pod. */
 export async function replaceManifest(
@@ -16,19 +19,30 @@ export async function replaceManifest(
   await host.move(temporary, `${PATHS.manifests}/${pod}.yaml`);
 }
 
-/** Removes the manifests and waits until the kubelet has stopped the containers. */
+/** Removes the manifests and waits until the containers have stopped. Kills those that the kubelet leaves running. */
 export async function stopPods(
   context: Context,
   pods: readonly (typeof CONTROL_PLANE_PODS)[number][],
   signal: AbortSignal,
 ): Promise<void> {
   for (const pod of pods) await context.host.remove(`${PATHS.manifests}/${pod}.yaml`);
-  await pollOn(context.host, async () => (await runningContainers(context, pods, signal)).length === 0, {
-    what: `${pods.join(", ")} to stop on this node`,
-    timeoutMs: 60_000,
-    everyMs: 100,
-    signal,
-  });
+  const untilStopped = (): Promise<unknown> =>
+    pollOn(context.host, async () => (await runningContainers(context, pods, signal)).length === 0, {
+      what: `${pods.join(", ")} to stop on this node`,
+      timeoutMs: STOP_TIMEOUT_MS,
+      everyMs: 100,
+      signal,
+    });
+  try {
+    await untilStopped();
+  } catch {
+    signal.throwIfAborted();
+    // A kubelet stops no pod until it has reached the API, as after a reboot without a quorum. Its restart makes it forget
+    // these pods and their crash backoff.
+    await systemctl(context, "restart", UNITS.kubelet, signal);
+    await killContainers(context, pods, signal);
+    await untilStopped();
+  }
 }
 
 /**
@@ -43,8 +57,6 @@ export async function stopControlPlane(context: Context, signal: AbortSignal): P
   // Once these have stopped, the kubelet has also seen the API server's removal and will not restart it.
   const others = CONTROL_PLANE_PODS.filter((pod) => pod !== apiServer);
   await stopPods(context, others, signal);
-  for (const id of await runningContainers(context, [apiServer], signal)) {
-    await attempt(context, "ctr", ["-n", "k8s.io", "tasks", "kill", "--signal", "SIGKILL", id], signal);
-  }
+  await killContainers(context, [apiServer], signal);
   await stopPods(context, [apiServer], signal);
 }
