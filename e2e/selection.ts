@@ -43,6 +43,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
       "pool/pool",
       "recovery/after-recovery",
       "recovery/recover-from-a-copy",
+      "recovery/start-without-api",
       "security/kubelet-certificate",
       "slurm/auth",
       "slurm/moves",

@@ -1,12 +1,11 @@
 import { Lab, type Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { kubectlJson, LAB } from "../../support/cluster-os.ts";
+import { expireKubeletCertificate, KUBELET_CERTIFICATE } from "../../support/kubelet-certificate.ts";
 import { machinesByRole, type MachinesByRole } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
 import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
 
-const DIRECTORY = "/var/lib/kubelet/pki";
-const CERTIFICATE = `${DIRECTORY}/kubelet-client-current.pem`;
 const BOOTSTRAP = "/etc/kubernetes/bootstrap-kubelet.conf";
 
 interface Lease {
@@ -35,7 +34,7 @@ describe("a node that was off until its kubelet's certificate expired", function
     it(`${what} gets a new certificate automatically, and becomes Ready again`, async () => {
       const machine = machineOf(machines) ?? expect.fail("there is none");
       const name = (await machine.run(["hostname"])).trim();
-      await expireCertificate(machine, name);
+      await expireKubeletCertificate(machine, name);
       expect((await machine.exec(checkExpiry())).exitCode, "the certificate has expired").to.equal(1);
       await machine.kill();
       const poweredOnAt = Date.now();
@@ -52,24 +51,8 @@ describe("a node that was off until its kubelet's certificate expired", function
   }
 });
 
-/** Replaces the kubelet's certificate with an expired one that has the same subject. */
-async function expireCertificate(machine: Machine, name: string): Promise<void> {
-  // A running bootstrap would start the kubelet again.
-  await machine.run(["systemctl", "stop", "cluster-os-bootstrap", "kubelet"]);
-  const file = (await machine.run(["readlink", "-f", CERTIFICATE])).trim();
-  const files = [`${DIRECTORY}/expired.key`, `${DIRECTORY}/expired.crt`] as const;
-  await machine.run([
-    ...["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"],
-    ...["-keyout", files[0], "-out", files[1], "-subj", `/O=system:nodes/CN=system:node:${name}`],
-    ...["-not_before", "20250101000000Z", "-not_after", "20250201000000Z"],
-  ]);
-  const content = await machine.run(["cat", files[1], files[0]]);
-  await machine.run(["dd", "status=none", `of=${file}`], { stdin: Buffer.from(content) });
-  await machine.run(["sync", file]);
-}
-
 function checkExpiry(): readonly string[] {
-  return ["openssl", "x509", "-noout", "-checkend", "0", "-in", CERTIFICATE];
+  return ["openssl", "x509", "-noout", "-checkend", "0", "-in", KUBELET_CERTIFICATE];
 }
 
 async function isRunning(machine: Machine): Promise<boolean> {
