@@ -120,6 +120,8 @@ export class FakeHost implements Host, FakeNode {
   }
 
   async writeFile(path: string, content: string, mode: number): Promise<boolean> {
+    if (path.startsWith(`${PATHS.manifests}/`))
+      throw new Error(`the kubelet would start a pod from the temporary file beside ${path}`);
     if (this.files.get(path) === content) return false;
     this.#note(`write ${path} ${mode.toString(8)}`);
     this.files.set(path, content);

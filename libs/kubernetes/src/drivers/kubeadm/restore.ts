@@ -10,7 +10,7 @@ import { readPlacement } from "./host-setup.ts";
 import { recoverLocalData } from "../etcd/local-data.ts";
 import { waitForLocalApiServer } from "./wait-for-local-api-server.ts";
 import { moveToArchive } from "./archive.ts";
-import { stopControlPlane } from "./static-pods.ts";
+import { replaceManifest, stopControlPlane } from "./static-pods.ts";
 
 const WORK = `${STATE_DIRECTORY}/restore`;
 const SAVED_MANIFESTS = `${WORK}/manifests`;
@@ -165,7 +165,7 @@ async function restoreManifests(context: Context, signal: AbortSignal): Promise<
   const { host } = context;
   for (const pod of CONTROL_PLANE_PODS) {
     const manifest = await host.readFile(`${SAVED_MANIFESTS}/${pod}.yaml`);
-    if (manifest !== undefined) await host.writeFile(`${PATHS.manifests}/${pod}.yaml`, manifest, 0o600);
+    if (manifest !== undefined) await replaceManifest(host, pod, manifest);
   }
   await systemctl(context, "start", UNITS.kubelet, signal);
 }
