@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { glob, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { IsolatedLan, raiseHostSettings, restoreHostSettings } from "@cluster-os/lab";
 import { podmanRunArguments, type Compose } from "@cluster-os/tools/compose";
@@ -82,6 +82,7 @@ export class Containers {
     if (!(await LAN.isUp())) await LAN.up(0);
     const named = (names: object): string[] => Object.keys(names).map((name) => `${PROJECT}-${name}`);
     const { services, volumes, networks } = this.#compose;
+    if (!IS_CGROUP_V2) for (const container of named(services)) await thaw(container);
     await podman("stop", "--ignore", ...named(services));
     await podman("rm", "--force", "--ignore", ...named(services));
     for (const [kind, names] of Object.entries({ volume: volumes, network: networks })) {
@@ -91,6 +92,15 @@ export class Containers {
     await LAN.down();
     await restoreHostSettings(() => Promise.resolve(false), SAVED_SETTINGS);
   }
+}
+
+/** With cgroup v1, a frozen process, such as a suspended SLURM job, ignores SIGKILL and keeps its container from exiting. */
+async function thaw(container: string): Promise<void> {
+  const id = await podman("ps", "--all", "--quiet", "--no-trunc", `--filter=name=^${container}$`);
+  if (id === "") return;
+  for await (const state of glob(`/sys/fs/cgroup/freezer/libpod_parent/libpod-${id}/**/freezer.state`))
+    // The cgroup can disappear at any time.
+    await writeFile(state, "THAWED").catch(() => undefined);
 }
 
 /** Podman's default limits can be above the host's, which not every host may raise. */
