@@ -72,7 +72,6 @@ export class LoopbackHost implements Host {
   readFile = (path: string) => linuxHost.readFile(this.at(path));
   list = (directory: string) => linuxHost.list(this.at(directory));
   makeFolder = (path: string, mode: number) => linuxHost.makeFolder(this.at(path), mode);
-  move = (from: string, to: string) => linuxHost.move(this.at(from), this.at(to));
   link = (from: string, to: string) => linuxHost.link(this.at(from), this.at(to));
   patchFile: Host["patchFile"] = (path, patch) => linuxHost.patchFile(this.at(path), patch);
   empty = (directory: string) => linuxHost.empty(this.at(directory));
@@ -83,6 +82,11 @@ export class LoopbackHost implements Host {
     const isChanged = await linuxHost.writeFile(this.at(path), content, mode);
     await this.settle();
     return isChanged;
+  }
+
+  async move(from: string, to: string): Promise<void> {
+    await linuxHost.move(this.at(from), this.at(to));
+    await this.settle();
   }
 
   async remove(path: string): Promise<void> {
