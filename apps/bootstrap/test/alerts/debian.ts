@@ -12,6 +12,7 @@ export class Debian {
   tree = "";
   directory = "";
   readonly #resources = new AsyncDisposableStack();
+  readonly #logs: (() => string)[] = [];
 
   constructor() {
     const open = (): Promise<boolean> => this.#open();
@@ -19,6 +20,10 @@ export class Debian {
       if (await open()) return;
       console.log("      skipped: needs a tree of tools/root-tree/build.sh");
       this.skip();
+    });
+    const logs = this.#logs;
+    afterEach("print the servers' last output after a failure", function () {
+      if (this.currentTest?.isFailed()) for (const log of logs) console.log(log().slice(-3000));
     });
     after(() => this.#resources.disposeAsync());
   }
@@ -54,6 +59,7 @@ export class Debian {
       child.kill("SIGKILL");
       await child;
     });
+    this.#logs.push(() => output);
     return () => output;
   }
 

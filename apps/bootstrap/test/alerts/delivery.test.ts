@@ -31,10 +31,13 @@ session = lambda: SMTP(Debugging(), hostname="mail", tls_context=tls, auth_requi
 print("port", loop.run_until_complete(loop.create_server(session, "127.0.0.1", 0)).sockets[0].getsockname()[1])
 loop.run_forever()`;
 
+/** On 127.0.0.1, another test's socket could take a free port before the server has started. */
+const HOST = "127.0.90.93";
+
 async function freeAddress(): Promise<string> {
   await using server = createServer();
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  await once(server.listen(0, HOST), "listening");
+  return `${HOST}:${(server.address() as AddressInfo).port}`;
 }
 
 describe("alerts, with Debian's Alertmanager, Prometheus and aiosmtpd", function () {
@@ -172,7 +175,7 @@ describe("alerts, with Debian's Alertmanager, Prometheus and aiosmtpd", function
     const other = generateSharedTlsKey(TLS_NAME);
     for (const address of [first.api, first.gossip])
       for (const identity of [{}, { key: other, cert: other }]) {
-        const socket = connect(Number(address.split(":")[1]), "127.0.0.1", {
+        const socket = connect(Number(address.split(":")[1]), HOST, {
           ca: key,
           servername: TLS_NAME,
           ...identity,
