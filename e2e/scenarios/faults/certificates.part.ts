@@ -27,11 +27,12 @@ export function describeCertificates(servers: () => readonly Machine[], nodes: n
       (await Promise.all(servers().map(isRenewalComplete))).every(Boolean),
     );
     for (const [at, machine] of servers().entries()) {
+      await eventually("all components run", () => processesOf(machine));
       const now = await processesOf(machine);
       for (const [program, pid] of processes[at] ?? [])
         expect(now.get(program)).to.be.a("string").and.not.equal(pid);
     }
-    // Each server restarted etcd, its first pod, only after the previous server had restarted the scheduler, its last.
+    // Each server restarted etcd only after the previous server had restarted its API server.
     const periods = (await Promise.all(servers().map(restartPeriodOf))).sort(
       (one, other) => one.from - other.from,
     );
@@ -97,9 +98,9 @@ async function isRenewalComplete(machine: Machine): Promise<boolean> {
   return (await machine.exec(["test", "-e", "/etc/kubernetes/pki/renewal.json"])).exitCode !== 0;
 }
 
-/** Returns when the manifests of the first and the last restarted pod were changed, in Unix seconds. */
+/** Returns when etcd and the API server started, in Unix milliseconds. */
 async function restartPeriodOf(machine: Machine): Promise<{ readonly from: number; readonly to: number }> {
-  const at = async (pod: string): Promise<number> =>
-    Number(await machine.run(["stat", "--format=%.3Z", `/etc/kubernetes/manifests/${pod}.yaml`]));
-  return { from: await at("etcd"), to: await at("kube-scheduler") };
+  const at = async (program: string): Promise<number> =>
+    Date.parse(await machine.run(["ps", "-o", "lstart=", "-C", program]));
+  return { from: await at("etcd"), to: await at("kube-apiserver") };
 }

@@ -22,7 +22,7 @@ function manifestOf(name: string, version: string): string {
  * records a trace of the driver's steps. A command fails if it starts with an entry of `failing`.
  */
 export class FakeHost implements Host, FakeNode {
-  readonly patience: number = 1;
+  patience = 1;
   readonly files = new Map<string, string>([
     [PATHS.version, "v1.34.4\n"],
     [PATHS.program, "hyperkube v1.34.4"],
@@ -34,8 +34,12 @@ export class FakeHost implements Host, FakeNode {
   /** What kubeadm writes when it fails. */
   failureOutput = "advice\nerror: it broke\nmore advice\n";
   readonly active = new Set<string>();
-  /** The containers that were sent a signal. */
-  readonly killed = new Set<string>();
+  /** The containers that exited after a signal. The kubelet restarts them if their manifest exists. */
+  readonly killed: string[] = [];
+  /** The static pods whose containers are down although they have a manifest. */
+  readonly crashed = new Set<string>();
+  /** The static pods that the kubelet leaves running without a manifest. */
+  readonly orphans = new Set<string>();
   /** The names of containers in users' pods. */
   readonly userContainers: string[] = [];
   facts: HostFacts = labHostFacts;
@@ -194,9 +198,12 @@ export class FakeHost implements Host, FakeNode {
   #ctr(args: readonly string[]): CommandResult {
     const names = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"]
       .map((name) => this.#containerOf(name))
-      .filter((id) => id !== undefined && !this.killed.has(id));
+      .filter((id) => id !== undefined);
     if (args.includes("kill")) {
-      this.killed.add(args.at(-1) ?? "");
+      const id = args.at(-1) ?? "";
+      if (!names.includes(id)) return failed;
+      this.killed.push(id);
+      this.orphans.delete(id);
       return done;
     }
     if (args.includes("tasks")) {
@@ -207,17 +214,19 @@ export class FakeHost implements Host, FakeNode {
       .filter((argument) => argument.includes("=="))
       .flatMap((filter) => {
         const name = filter.split("==").at(-1) ?? "";
-        const own = names.filter((id) => id?.startsWith(name));
+        const own = names.filter((id) => id.startsWith(name));
         return filter.includes("==kube-system,") ? own : [...own, `user-${name}`];
       });
     return { ...done, stdout: wanted.join("\n") };
   }
 
-  /** Returns a static pod's container ID, which changes with the manifest's certificate stamp. */
+  /** Returns a static pod's container ID, which changes with each restart. */
   #containerOf(pod: string): string | undefined {
-    const manifest = this.files.get(`${PATHS.manifests}/${pod}.yaml`);
-    const stamp = /cluster-os.dev\/certificates: "?(\w+)/.exec(manifest ?? "")?.[1];
-    return manifest === undefined ? undefined : stamp === undefined ? pod : `${pod}-${stamp}`;
+    if (this.orphans.has(pod)) return pod;
+    if (this.crashed.has(pod) || !this.files.has(`${PATHS.manifests}/${pod}.yaml`)) return undefined;
+    const restarts = this.killed.filter((id) => id.startsWith(pod)).length;
+    if (restarts === 0) return pod;
+    return this.active.has("kubelet.service") ? `${pod}-${restarts}` : undefined;
   }
 
   #kubeadm(args: readonly string[]): CommandResult {

@@ -111,11 +111,24 @@ describe("the steps of the kubeadm driver", () => {
       host(1).files.set(path, manifest(serves ? "false" : "true"));
       await restarted(1).resume(placement(1, [1, 2]), signal);
       expect(host(1).files.get(path), "while it runs").to.equal(manifest(serves ? "false" : "true"));
-      host(1).killed.add("etcd");
+      host(1).crashed.add("etcd");
       if (!serves) cluster.hosts.delete(server(2).address);
       await restarted(1).resume(placement(1, [1, 2]), signal);
       expect(host(1).files.get(path)).to.equal(manifest(option));
     });
+
+  it("kill the control plane if the kubelet does not stop it", async () => {
+    const { host, on } = setUp([1]);
+    await on(1).initServer(placement(1), signal);
+    host(1).patience = 0.001;
+    host(1).orphans.add("etcd").add("kube-apiserver");
+    host(1).trace.length = 0;
+    await on(1).setAside(signal);
+    expect(host(1).killed).to.deep.equal(["etcd", "kube-apiserver"]);
+    expect(host(1).trace.find((step) => /restart|kill/.test(step))).to.equal(
+      "run systemctl restart kubelet.service",
+    );
+  });
 
   it("are empty if nothing has changed", async () => {
     const { host, on } = setUp([1]);
@@ -373,8 +386,8 @@ describe("the removal of a failed server", () => {
 });
 
 describe("the certificates of a kubeadm server", () => {
+  const RESTART_ORDER = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
   const old = certificateExpiring("2027-03-01");
-  const manifest = `${PATHS.manifests}/etcd.yaml`;
 
   async function oldServer(): Promise<SetUp> {
     const set = setUp([1]);
@@ -421,8 +434,37 @@ describe("the certificates of a kubeadm server", () => {
         await restarted(1).renewCertificates(signal);
       expect(await on(1).certificates()).to.equal("current");
       expect(host(1).trace.join("\n")).not.to.include(PATHS.manifests);
-      expect(host(1).killed.size).to.equal(4);
+      expect(host(1).killed).to.include.members(RESTART_ORDER);
     }
+  });
+
+  it("are loaded by components that do not exit after SIGTERM", async () => {
+    const { host, on } = await oldServer();
+    host(1).patience = 0.001;
+    host(1).failing.push("ctr -n k8s.io tasks kill --signal SIGTERM");
+    await on(1).renewCertificates(signal);
+    expect(host(1).killed).to.deep.equal(RESTART_ORDER);
+  });
+
+  for (const expiry of ["2026-11-20", "2027-03-01"] as const)
+    it(`do not count as renewed while a component runs with one that expires on ${expiry}`, async () => {
+      const { host, on } = await oldServer();
+      host(1).issueCertificates(certificateExpiring(expiry));
+      host(1).patience = 0.001;
+      host(1).failing.push("ctr -n k8s.io tasks kill");
+      expect((await failureOf(on(1).renewCertificates(signal))).message).to.include("to exit after SIGKILL");
+      expect(await on(1).certificates()).to.equal("begun");
+      host(1).failing.length = 0;
+      await on(1).renewCertificates(signal);
+      expect(host(1).killed).to.have.members(RESTART_ORDER);
+    });
+
+  it("are loaded after a renewal that an earlier release left unfinished", async () => {
+    const { host, on } = await oldServer();
+    host(1).issueCertificates(NEW_CERTIFICATE);
+    host(1).files.set(`${PATHS.kubernetes}/pki/renewal.json`, "{}");
+    await on(1).renewCertificates(signal);
+    expect(host(1).killed).to.deep.equal(RESTART_ORDER);
   });
 
   it("are unchanged if kubeadm fails", async () => {
@@ -469,10 +511,9 @@ describe("the certificates of a kubeadm server", () => {
       host(1).afterCommand = () => undefined;
       if ((await restarted(1).certificates()) !== "current") await restarted(1).renewCertificates(signal);
       expect(await on(1).certificates()).to.equal("current");
-      expect(host(1).files.get(manifest)).to.equal(whole.host(1).files.get(manifest));
-      const left = [...host(1).files.keys()].filter((path) =>
-        /before-renewal|\.new$|renewal\.yaml/.test(path),
-      );
+      expect(host(1).killed, "each is restarted once").to.deep.equal(RESTART_ORDER);
+      expect(host(1).trace.join("\n")).not.to.include(PATHS.manifests);
+      const left = [...host(1).files.keys()].filter((path) => /renewal/.test(path));
       expect(left).to.deep.equal([]);
     }
   });

@@ -1,11 +1,14 @@
+import { waitFor } from "@cluster-os/std/drivers";
 import { CONTROL_PLANE_PODS, PATHS, UNITS } from "../../settings.ts";
 import { killContainers, runningContainers } from "./containers.ts";
 import type { Context } from "../context.ts";
 import { systemctl } from "../host/programs.ts";
-import { pollOn } from "../host/timeouts.ts";
+import { timeoutsOf } from "../host/timeouts.ts";
 
 /** Longer than the pods' grace period of 30 s. */
 const STOP_TIMEOUT_MS = 45_000;
+/** The limit with any `timeoutScale`. It leaves a recovery most of the ten minutes that its command waits. */
+const MAX_STOP_TIMEOUT_MS = 120_000;
 
 /** Replaces a static pod's manifest atomically, which makes the kubelet restart the pod. */
 export async function replaceManifest(
@@ -26,11 +29,12 @@ export async function stopPods(
   signal: AbortSignal,
 ): Promise<void> {
   for (const pod of pods) await context.host.remove(`${PATHS.manifests}/${pod}.yaml`);
+  const timeouts = timeoutsOf(context.host);
   const untilStopped = (): Promise<unknown> =>
-    pollOn(context.host, async () => (await runningContainers(context, pods, signal)).length === 0, {
+    waitFor(async () => (await runningContainers(context, pods, signal)).length === 0, {
       what: `${pods.join(", ")} to stop on this node`,
-      timeoutMs: STOP_TIMEOUT_MS,
-      everyMs: 100,
+      timeoutMs: Math.min(timeouts.ms(STOP_TIMEOUT_MS), MAX_STOP_TIMEOUT_MS),
+      everyMs: timeouts.ms(100),
       signal,
     });
   try {
