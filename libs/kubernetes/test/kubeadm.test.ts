@@ -109,10 +109,14 @@ describe("the steps of the kubeadm driver", () => {
         `    - --feature-gates=InitialCorruptCheck=${check}\n    - --name=n\n`;
       const path = `${PATHS.manifests}/etcd.yaml`;
       host(1).files.set(path, manifest(serves ? "false" : "true"));
+      host(1).active.delete("kubelet.service");
       await restarted(1).resume(placement(1, [1, 2]), signal);
       expect(host(1).files.get(path), "while it runs").to.equal(manifest(serves ? "false" : "true"));
       host(1).crashed.add("etcd");
       if (!serves) cluster.hosts.delete(server(2).address);
+      await restarted(1).resume(placement(1, [1, 2]), signal);
+      expect(host(1).files.get(path), "while the kubelet runs").to.equal(manifest(serves ? "false" : "true"));
+      host(1).active.delete("kubelet.service");
       await restarted(1).resume(placement(1, [1, 2]), signal);
       expect(host(1).files.get(path)).to.equal(manifest(option));
     });

@@ -1,8 +1,8 @@
 import type { NodePlacement } from "../../distribution.ts";
 import { withCorruptionCheck } from "../../render/corruption-check.ts";
-import { PATHS } from "../../settings.ts";
+import { PATHS, UNITS } from "../../settings.ts";
 import { runningContainers } from "./containers.ts";
-import type { Context } from "../context.ts";
+import { attempt, type Context } from "../context.ts";
 import { Etcd, KUBEADM_ETCD } from "../etcd/etcd.ts";
 import { replaceManifest } from "./static-pods.ts";
 
@@ -21,6 +21,8 @@ export async function chooseCorruptionCheck(
   const manifest = await host.readFile(`${PATHS.manifests}/etcd.yaml`);
   const others = servers.filter(({ address }) => address !== meshAddress);
   if (!etcd || manifest === undefined || others.length === 0) return;
+  // A running kubelet does not replace the pod until it has reached the API, which may need this member.
+  if (await attempt(context, "systemctl", ["is-active", "--quiet", UNITS.kubelet], signal)) return;
   // Changing the manifest would restart a running etcd.
   if ((await runningContainers(context, ["etcd"], signal)).length > 0) return;
   const found = await Promise.all(
