@@ -463,6 +463,26 @@ describe("the certificates of a kubeadm server", () => {
       expect(host(1).killed).to.have.members(RESTART_ORDER);
     });
 
+  for (const [pod, path, awaited] of [
+    ["etcd", "/maintenance/status", "etcd member"],
+    ["kube-apiserver", "/readyz", "the API server"],
+  ] as const)
+    it(`are not loaded by further components until ${pod} has recovered, in any attempt`, async () => {
+      const { cluster, host, on } = await oldServer();
+      host(1).patience = 0.001;
+      const handle = cluster.handle.bind(cluster);
+      cluster.handle = (from, request) =>
+        request.url.endsWith(path) ? { status: 503, body: "" } : handle(from, request);
+      for (const attempt of ["first", "second"]) {
+        expect((await failureOf(on(1).renewCertificates(signal))).message, attempt).to.include(awaited);
+        expect(host(1).killed.at(-1), attempt).to.equal(pod);
+      }
+      expect(await on(1).certificates()).to.equal("begun");
+      cluster.handle = handle;
+      await on(1).renewCertificates(signal);
+      expect(host(1).killed).to.deep.equal(RESTART_ORDER);
+    });
+
   it("are loaded after a renewal that an earlier release left unfinished", async () => {
     const { host, on } = await oldServer();
     host(1).issueCertificates(NEW_CERTIFICATE);

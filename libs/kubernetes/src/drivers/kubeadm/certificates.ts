@@ -88,8 +88,8 @@ async function restartInOrder(context: Context, signal: AbortSignal): Promise<vo
   const outdated = await outdatedContainers(context, signal);
   for (const pod of RESTART_ORDER) {
     const ids = (await runningContainers(context, [pod], signal)).filter((id) => outdated.includes(id));
-    if (ids.length === 0) continue;
     await stopContainers(context, ids, signal);
+    // An earlier attempt may have stopped the component, so these waits do not depend on `ids`.
     if (pod === "etcd") await waitForLocalEtcd(context, placement.nodeName, signal);
     if (pod === "kube-apiserver") await waitForLocalApiServer(context, placement, signal);
   }
