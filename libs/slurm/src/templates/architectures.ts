@@ -10,7 +10,7 @@ local PARTITIONS = {
 }
 local DEFAULT_PARTITION = "<%= defaultPartition %>"
 
-local function given(text)
+local function non_empty(text)
   if text ~= "" then return text end
 end
 
@@ -44,7 +44,7 @@ local function reserves_only_others(architecture, reservations)
   local text = output_of("/usr/bin/scontrol --oneliner show reservation")
   for name, nodes in text:gmatch("ReservationName=([^\n]-) StartTime=[^\n]- Nodes=(%S*)") do
     local is_named = ("," .. reservations .. ","):find("," .. name .. ",", 1, true)
-    if is_named and nodes ~= "(null)" then lists[#lists + 1] = given(nodes) end
+    if is_named and nodes ~= "(null)" then lists[#lists + 1] = non_empty(nodes) end
   end
   if #lists == 0 then return false end
   local others, is_present = nodes_without(architecture, table.concat(lists, ","))
@@ -59,9 +59,9 @@ local function hosts_in(list)
 end
 
 local function requested_nodes(options)
-  local file = given(options.nodefile) or not given(options.nodelist) and given(os.getenv("SLURM_HOSTFILE"))
+  local file = non_empty(options.nodefile) or not non_empty(options.nodelist) and non_empty(os.getenv("SLURM_HOSTFILE"))
   if file and not file:find("^/") then file = "./" .. file end
-  return given(hosts_in(file or options.nodelist))
+  return non_empty(hosts_in(file or options.nodelist))
 end
 
 -- Returns another architecture of the partitions, if none of their compute nodes has this one.
@@ -78,13 +78,13 @@ end
 -- SLURM evaluates an expression from left to right and cannot nest parentheses, so a|b&c means (a|b)&c. With a count, as in
 -- [a*1&b*2], it does not apply the expression to all nodes of the job.
 local function restrict(options, name, architecture)
-  local expression = given(options[name])
+  local expression = non_empty(options[name])
   if not expression or not expression:find("*", 1, true) then
     options[name] = expression and expression .. "&" .. architecture or architecture
     return
   end
   local excluded = nodes_without(architecture, "")
-  excluded[#excluded + 1] = given(hosts_in(options.exclude))
+  excluded[#excluded + 1] = non_empty(hosts_in(options.exclude))
   if #excluded > 0 then options.exclude = table.concat(excluded, ",") end
 end
 
@@ -94,9 +94,9 @@ local function place(options)
   if #named > 1 then return nil end
   local architecture = named[1] or output_of("/bin/uname -m"):match("%S+")
   if not named[1] then
-    local nodes, partitions = requested_nodes(options), given(options.partition)
+    local nodes, partitions = requested_nodes(options), non_empty(options.partition)
     if nodes and #nodes_without(architecture, nodes) > 0 then return nil end
-    if given(options.reservation) and reserves_only_others(architecture, options.reservation) then return nil end
+    if non_empty(options.reservation) and reserves_only_others(architecture, options.reservation) then return nil end
     local other = alternative_to(architecture, partitions or DEFAULT_PARTITION)
     if other and (partitions or #named_in(options.prefer) > 0) then return nil end
     if other then
@@ -106,7 +106,7 @@ local function place(options)
     restrict(options, "constraint", architecture)
   end
   -- While SLURM tries the preferred features, it ignores the constraint.
-  if given(options.prefer) and #named_in(options.prefer) == 0 then restrict(options, "prefer", architecture) end
+  if non_empty(options.prefer) and #named_in(options.prefer) == 0 then restrict(options, "prefer", architecture) end
 end
 
 function slurm_cli_pre_submit(options, component)

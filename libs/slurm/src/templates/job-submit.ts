@@ -74,12 +74,12 @@ local SIZE_FIELDS = {
   "partition", "pn_min_cpus", "req_nodes", "shared", "tres_per_job", "tres_per_node", "tres_per_socket", "tres_per_task",
 }
 
-local function given(value)
+local function if_set(value)
   if value ~= slurm.NO_VAL and value ~= slurm.NO_VAL16 then return value end
 end
 
 local function positive(value)
-  if given(value) and value > 0 then return value end
+  if if_set(value) and value > 0 then return value end
 end
 
 local function reject(...)
@@ -178,7 +178,7 @@ function slurm_job_modify(change, job, partitions, uid)
   end
   local is_limited = LIMITS[change.user_name] or change.user_id ~= job.user_id
   for _, field in ipairs(is_limited and SIZE_FIELDS or {}) do
-    if given(change[field]) then
+    if if_set(change[field]) then
       return reject("the job counts against your limits, so its size, partition and licenses are fixed: cancel it and submit it again")
     end
   end
