@@ -198,9 +198,14 @@ async function boot(pc: Pc, media: Media): Promise<Boot> {
 async function finish(installer: Boot): Promise<string> {
   await installer.until("Verifying the system image", 5);
   await installer.until("Installing on ", 5);
-  await installer.until("Restarting in ", 25);
+  // The total time depends on how fast the host emulates the disk, so only a stall is a failure.
+  let screen = await installer.screen();
+  while (!screen.includes("Restarting in ")) {
+    const { length } = screen;
+    const hasGrown = async (): Promise<boolean> => (screen = await installer.screen()).length > length;
+    await installer.pc.until(`the step after "${screen.trim().split("\n").at(-1)}"`, hasGrown, 15, 1000);
+  }
   await installer.pc.powerOff();
-  const screen = await installer.screen();
   expect(screen).to.include("Installation complete");
   return screen;
 }
