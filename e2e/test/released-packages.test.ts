@@ -21,18 +21,20 @@ describe("the released packages", () => {
     expect(await readdir(directory)).to.deep.equal([".git"]);
   });
 
-  it("are built with the checkout's script for the Debian tree", async () => {
+  it("are built with the checkout's small Debian tree", async () => {
     const git = execa({ cwd: directory });
     const script = "tools/root-tree/build.sh";
     const write = (word: string) =>
-      writeFile(join(directory, script), `#!/bin/sh\necho ${word}\n`, { mode: 0o755 });
+      writeFile(join(directory, script), `#!/bin/sh\necho ${word} "$@"\n`, { mode: 0o755 });
     await mkdir(join(directory, "tools/root-tree"), { recursive: true });
     await write("released");
     await git`git add tools`;
     await git`git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit --message=release`;
     await write("current");
     await extractRelease(directory, "HEAD", join(directory, "source"));
-    expect((await execa(join(directory, "source", script))).stdout).to.equal("current");
+    const extracted = join(directory, "source", script);
+    expect((await execa(extracted)).stdout).to.equal("current --packages");
+    expect((await execa(extracted, ["--packages-path"])).stdout).to.equal("current --packages-path");
   });
 
   it("come from the cache in the order of installation", async () => {

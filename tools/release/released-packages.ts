@@ -1,6 +1,6 @@
 /** Builds the Debian packages of a released commit with that commit's own build. */
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readdir, rename, rm, symlink } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { execa } from "execa";
@@ -25,6 +25,9 @@ export function packagesOf({ features }: Release): readonly string[] {
 }
 
 const TREE_SCRIPT = "tools/root-tree/build.sh";
+
+/** Replaces a release's script. 2c63ed8 takes ipset from the default tree, and only the checkout's small tree has it. */
+const SMALL_TREE_SCRIPT = '#!/bin/sh\nexec "$0.checkout" "${@:---packages}"\n';
 
 /** The cache of all builds, as in tools/deb/args.ts. The release's build shares it, and so reuses what has not changed. */
 const CACHE =
@@ -72,8 +75,8 @@ async function requireCommit(repository: string, commit: string): Promise<void> 
 }
 
 /**
- * Extracts a commit into the new directory `source`, and makes its build use the checkout's Debian tree. The packages take only a few
- * programs from that tree. The commit's own script would build a whole lab tree, and prune the checkout's trees from the cache.
+ * Extracts a commit into the new directory `source`, and makes its build use the checkout's small Debian tree. The packages take only a
+ * few programs from that tree. The commit's own script would build a whole lab tree, and prune the checkout's trees from the cache.
  */
 export async function extractRelease(repository: string, commit: string, source: string): Promise<void> {
   const archive = `${source}.tar`;
@@ -81,8 +84,8 @@ export async function extractRelease(repository: string, commit: string, source:
   await execa("git", ["-c", "tar.umask=022", "archive", `--output=${archive}`, commit], { cwd: repository });
   await mkdir(source);
   await execa("tar", ["--extract", `--file=${archive}`, `--directory=${source}`]);
-  await rm(join(source, TREE_SCRIPT));
-  await symlink(resolve(repository, TREE_SCRIPT), join(source, TREE_SCRIPT));
+  await writeFile(join(source, TREE_SCRIPT), SMALL_TREE_SCRIPT);
+  await symlink(resolve(repository, TREE_SCRIPT), join(source, `${TREE_SCRIPT}.checkout`));
 }
 
 /** Builds the packages, and returns their directory inside `draft`. */
