@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { hash } from "node:crypto";
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, matchesGlob } from "node:path";
@@ -74,6 +75,14 @@ describe("deb: conffiles", () => {
     await pack({ name, version: "1", kubernetes: undefined, units: await unitsOf(name), root, file });
     expect(execFileSync("dpkg-deb", ["--info", file, "conffiles"], { encoding: "utf8" })).to.equal(
       "/etc/b\n/etc/ssh/sshd_config.d/60-a.conf\n",
+    );
+  });
+
+  // That release has no conffiles. If its file differs from the new one, even in a comment, dpkg stops and asks which to keep.
+  it("include the only file that 2597a4c has in /etc, unchanged", async () => {
+    const content = await readFile(join(REPOSITORY, "infra/deb/cluster-os-slurm/sshd.conf"));
+    expect(hash("sha256", content)).to.equal(
+      "09fd4ae84a8994c151dfc1efd064ad7bc6ca9f02064f027d18a8ddfe8d80184b",
     );
   });
 });
