@@ -1,11 +1,11 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
 import { REPOSITORY } from "../deb/args.ts";
 import { PACKAGE_NAMES } from "../deb/packages.ts";
-import { readNodeImage, type ListedFile, type NodeImageConfig } from "./node.ts";
+import { readNodeImage, testTools, type ListedFile, type NodeImageConfig } from "./node.ts";
 
 describe("the image of a node", function () {
   // The packages, the tree and the image are cached, so only the first run takes minutes.
@@ -35,6 +35,11 @@ describe("the image of a node", function () {
     paths().filter((path) => path.startsWith(`${parent}/`));
   const read = async (path: string): Promise<string> =>
     (await execa("tar", ["-xOf", layer, path], { stripFinalNewline: false })).stdout;
+  const installedPackages = async (): Promise<readonly string[]> => {
+    const status = await read("var/lib/dpkg/status");
+    const matches = status.matchAll(/^Package: (\S+)\n(?:\w+: yes\n)*Status: install ok installed$/gm);
+    return [...matches].map(([, name = ""]) => name);
+  };
 
   it("starts systemd, and uses systemd's stop signal", () => {
     expect(config.Entrypoint).to.deep.equal(["/usr/lib/systemd/systemd"]);
@@ -63,10 +68,16 @@ describe("the image of a node", function () {
   });
 
   it("has every core and feature package installed", async () => {
-    const installed = (await read("var/lib/dpkg/status")).matchAll(
-      /^Package: (cluster-os\S*)\nStatus: install ok installed$/gm,
-    );
-    expect([...installed].map(([, name]) => name)).to.have.members([...PACKAGE_NAMES]);
+    const own = (await installedPackages()).filter((name) => name.startsWith("cluster-os"));
+    expect(own).to.have.members([...PACKAGE_NAMES]);
+  });
+
+  it("has none of the lab's test tools, and keeps the programs that nodes share with them", async () => {
+    const tools = await testTools();
+    expect(tools).to.include("mariadb-server");
+    expect((await installedPackages()).filter((name) => tools.includes(name))).to.deep.equal([]);
+    expect(below("var/lib/mysql")).to.deep.equal([]);
+    expect(paths()).to.include.members(["usr/sbin/mariadbd", "usr/bin/prometheus", "usr/bin/promtool"]);
   });
 
   it("shares its mounts, and starts neither udev nor an SSH server", () => {
@@ -89,9 +100,13 @@ describe("the image of a node", function () {
     expect(paths()).to.not.include("var/lib/systemd/random-seed");
   });
 
-  it("leaves no package behind, and no mirror's address", () => {
+  it("leaves no package behind, and has only Debian's apt sources", async () => {
     expect(paths().filter((path) => path.endsWith(".deb"))).to.deep.equal([]);
-    expect(below("etc/apt/sources.list.d")).to.deep.equal([]);
+    const sources = "etc/apt/sources.list.d/debian.sources";
+    expect(paths().filter((path) => /^etc\/apt\/sources\.list($|\.d\/)/.test(path))).to.deep.equal([sources]);
+    expect(await read(sources)).to.equal(
+      await readFile(join(REPOSITORY, "infra/image/apt/debian.sources"), "utf8"),
+    );
   });
 
   it("may not set the host's clock", async () => {

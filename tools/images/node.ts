@@ -4,6 +4,13 @@ import { basename, join } from "node:path";
 import { execa } from "execa";
 
 export const NODE_CONTEXT = join(import.meta.dirname, "../../infra/containers/node");
+const TEST_TOOLS = join(import.meta.dirname, "../../infra/lab/test-tools");
+
+/** Returns the Debian packages that the lab's tree has only for tests. */
+export async function testTools(): Promise<readonly string[]> {
+  const lines = (await readFile(TEST_TOOLS, "utf8")).split("\n");
+  return lines.filter((line) => line !== "" && !line.startsWith("#"));
+}
 
 export interface NodeImageOptions {
   /** The Debian tree of the lab's machines. */
@@ -42,8 +49,18 @@ async function buildah(work: string, context: string, reference: string, file: s
   // Use one layer, so that files that are copied in and removed again take no space.
   const store = ["--root", join(work, "store"), "--runroot", join(work, "run"), "--storage-driver", "vfs"];
   const how = ["--format", "docker", "--isolation", "chroot", "--layers=false", "--timestamp", "0"];
+  const variables = ["--build-arg", `TEST_TOOLS=${(await testTools()).join(" ")}`];
   const what = ["--tag", reference, "--file", join(NODE_CONTEXT, "Containerfile"), context];
-  await execa("nice", ["buildah", ...store, "build", "--quiet", "--pull=never", ...how, ...what]);
+  await execa("nice", [
+    "buildah",
+    ...store,
+    "build",
+    "--quiet",
+    "--pull=never",
+    ...how,
+    ...variables,
+    ...what,
+  ]);
   await execa("nice", [
     "buildah",
     ...store,

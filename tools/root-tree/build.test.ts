@@ -28,6 +28,12 @@ async function builtTree(context: Mocha.Context, option: string): Promise<string
   return context.skip();
 }
 
+async function packagesOf(tree: string) {
+  const status = await readFile(join(tree, "var/lib/dpkg/status"), "utf8");
+  const matches = status.matchAll(/^Package: (\S+)\n(?:\w+: yes\n)*Status: install ok installed$/gm);
+  return new Set([...matches].map(([, name]) => name));
+}
+
 describe("the lab's package lists", () => {
   it("leave out exactly the stick's kernel, boot loaders and firmware", () => {
     expect(hardwarePackages).to.have.members(stickPackages.filter((name) => HARDWARE.test(name)));
@@ -51,10 +57,13 @@ describe("the lab's tree", () => {
   });
 
   it("has every package of the stick except the kernel, boot loaders and firmware", async () => {
-    const status = await readFile(join(tree, "var/lib/dpkg/status"), "utf8");
-    const matches = status.matchAll(/^Package: (\S+)\n(?:\w+: yes\n)*Status: install ok installed$/gm);
-    const installed = new Set([...matches].map(([, name]) => name));
+    const installed = await packagesOf(tree);
     expect(stickPackages.filter((name) => !installed.has(name))).to.have.members(hardwarePackages);
+  });
+
+  it("has no test tool that a package of the stick depends on", async function () {
+    const installed = await packagesOf(await builtTree(this, "--base-path"));
+    expect(entriesOf("infra/lab/test-tools").filter((name) => installed.has(name))).to.deep.equal([]);
   });
 
   it("has no identity and no config file", async () => {
