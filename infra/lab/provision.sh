@@ -19,6 +19,9 @@ cp --recursive "$recipe"/root/* /
 for unit in $(lines "$recipe/masked-units"); do ln -sf /dev/null "/etc/systemd/system/$unit"; done
 if [ "$1" = qemu ]; then
   echo 'LABEL=cluster-os / ext4 defaults,noatime 0 1' >/etc/fstab
+  # Other nodes get this unit from cluster-os-image, which needs a boot loader.
+  install -m 0644 "$infra/systemd/cluster-os-emulated.service" /usr/lib/systemd/system
+  systemctl enable cluster-os-emulated.service
   exit 0
 fi
 

@@ -20,7 +20,7 @@ if [ "${1:-}" = --path ]; then path_only=yes && shift; fi
 case "$*" in
   machine | slurm-machine)
     name=machine build=build_machine
-    key=$(lab_tree_key "$("$root_tree/build.sh" --base-path)" infra/qemu/{masked-units,packages,root})
+    key=$(lab_tree_key "$("$root_tree/build.sh" --base-path)" infra/qemu/{masked-units,packages,root} infra/systemd/cluster-os-emulated.service)
     ;;
   tools | arm64-pc)
     name=$1 build=build_tools

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { machineSizeFrom } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
 import {
@@ -76,6 +77,14 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
     const isBooted = async (machine: number): Promise<boolean> =>
       (await on(machine, "systemctl", "is-system-running")) === "running";
     await eventually("booted", () => everywhere(withPower(), isBooted), 10 * MINUTE_MS);
+  });
+
+  it("use the scheduler settings for an emulated CPU, unless they run with KVM", async () => {
+    const isEmulated = machineSizeFrom(process.env).accelerator === "tcg";
+    for (const machine of withPower()) {
+      const features = await on(machine, "cat", "/sys/kernel/debug/sched/features");
+      expect(features.includes("NO_WAKEUP_PREEMPTION"), features).to.equal(isEmulated);
+    }
   });
 
   it("generate their identities, and are named after them", async () => {

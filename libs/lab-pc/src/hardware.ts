@@ -16,9 +16,9 @@ export type Firmware = "bios" | keyof typeof UEFI;
 
 /**
  * A PC boots with its own kernel arguments, so its CPU must make the kernel skip what only slows an emulator down. Linux knows that
- * Intel's model 54 does not speculate, and applies no mitigations. SMAP and protection keys make QEMU drop cached state.
+ * Intel's model 54 does not speculate, and applies no mitigations.
  */
-const PC_CPU = `${EMULATED_CPU},vendor=GenuineIntel,family=6,model=54,monitor=off,smap=off,pku=off,pks=off,mpx=off`;
+const PC_CPU = `${EMULATED_CPU},vendor=GenuineIntel,family=6,model=54,monitor=off`;
 
 /**
  * Without pointer authentication, scalable vectors and 52-bit addresses, which are slow to emulate. Models such as neoverse-n1 lack

@@ -53,8 +53,9 @@ const KERNEL_ARGUMENTS = [
 /**
  * All CPU features that QEMU can emulate, which benefits OpenSSL and Go, except those that pay off only on real hardware: fast
  * bytewise string copies (ERMS, FSRM) and five-level page tables. This saves a tenth of kube-apiserver's startup time.
+ * SMAP, protection keys and MPX are off too, because they make QEMU drop cached state.
  */
-export const EMULATED_CPU = "max,erms=off,fsrm=off,la57=off";
+export const EMULATED_CPU = "max,erms=off,fsrm=off,la57=off,smap=off,pku=off,pks=off,mpx=off";
 
 /**
  * The cache of translated code has nearly the largest size that QEMU allows, in MiB. A control-plane node needs more than 512, and
