@@ -18,6 +18,7 @@ import {
 } from "../../support/emulated.ts";
 import { hostState, type HostState } from "../../support/host-state.ts";
 import { clusterNodes, isReady } from "../../support/nodes.ts";
+import { tolerateOutages } from "../../support/outages.ts";
 import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
 
 /** The number of machines. It takes three to distinguish the failure of one node from the failure of all. */
@@ -52,12 +53,13 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
   };
 
   before("the machines are powered on", async () => {
-    if (await canReuseMachines()) return;
-    await must(["down"]);
-    bare = await hostState();
-    await must([...UP, "--no-wait"]);
+    if (!(await canReuseMachines())) {
+      await must(["down"]);
+      bare = await hostState();
+      await must([...UP, "--no-wait"]);
+    }
     if (INITIAL_MEMBERS === NODES) return;
-    // Interrupt its first boot.
+    // In a new lab, this interrupts its first boot.
     poweredOff = NODES;
     await must(["kill", `m${NODES}`]);
   });
@@ -154,8 +156,13 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
   });
 
   (PART === "machines" ? describe.skip : describe)("as a Kubernetes cluster", () => {
+    // While the add-ons start, an emulated server can miss kubectl's fixed limit of 10 s for the TLS handshake.
+    before(() => tolerateOutages(5 * MINUTE_MS));
+    after(() => tolerateOutages(0));
+
     it("form it, and become Ready ClusterNodes", async () => {
-      await allReady(withPower(), 20 * MINUTE_MS);
+      // Emulation keeps both host cores busy until then, so the time depends on their speed.
+      await allReady(withPower(), 35 * MINUTE_MS);
     });
 
     it("run their node agents", async () => {
@@ -294,7 +301,8 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
 async function canReuseMachines(): Promise<boolean> {
   if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) return false;
   const statuses = await Promise.all((await lab.machines()).map((machine) => machine.status()));
-  return statuses.length === NODES && statuses.every(({ isRunning }) => isRunning);
+  // The machine that joins later is off during most of a run.
+  return statuses.length === NODES && statuses.slice(0, INITIAL_MEMBERS).every(({ isRunning }) => isRunning);
 }
 
 function isAlive(pid: number): boolean {
