@@ -63,6 +63,12 @@ export const EMULATED_CPU = "max,erms=off,fsrm=off,la57=off,smap=off,pku=off,pks
  */
 export const EMULATOR = "tcg,thread=multi,tb-size=2000";
 
+/**
+ * Runs an emulator in time slices of 20 ms, and keeps its timers from preempting other machines. When emulated CPUs outnumber the
+ * host's cores, the default slices leave them little time between timer interrupts. Kernels before 6.12 ignore the length.
+ */
+export const LONG_TIME_SLICES: readonly string[] = ["chrt", "--batch", "--sched-runtime=20000000", "0"];
+
 /** Returns the QEMU command that runs a machine. */
 export function qemuCommand(vm: VirtualMachine): readonly string[] {
   const { number, name, spec, disk, seed, console, monitor, pidFile } = vm;

@@ -4,7 +4,14 @@ import { readFileIfExists, waitFor, writeFileAtomic } from "@cluster-os/std/driv
 import { z } from "zod";
 import { LabError } from "../lab-error.ts";
 import type { LabNames } from "../names.ts";
-import { IMAGE_FILES, qemuCommand, renderMetaData, renderUserData, type SeedFile } from "../qemu.ts";
+import {
+  IMAGE_FILES,
+  LONG_TIME_SLICES,
+  qemuCommand,
+  renderMetaData,
+  renderUserData,
+  type SeedFile,
+} from "../qemu.ts";
 import type { ProcessRef, QemuSpec } from "../state.ts";
 import { startDaemon } from "./daemon.ts";
 import { touch } from "./image.ts";
@@ -115,7 +122,8 @@ async function launch(
     monitor: paths.monitor,
     pidFile: paths.pidFile,
   });
-  const started = await startDaemon(["nsenter", `--net=${NAMESPACES}/${name}`, ...toolCommand(tools, argv)], {
+  const command = toolCommand(tools, spec.accelerator === "kvm" ? argv : [...LONG_TIME_SLICES, ...argv]);
+  const started = await startDaemon(["nsenter", `--net=${NAMESPACES}/${name}`, ...command], {
     log: join(paths.directory, "qemu.log"),
   });
   // Each wrapper execs the next command, so this is also QEMU's PID.
