@@ -1,4 +1,5 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { NodeStatus } from "@cluster-os/api";
@@ -43,6 +44,19 @@ async function findPanic(): Promise<string | undefined> {
     if (fault !== undefined) return `the kernel of ${machine.name} panicked: ${fault}`;
   }
   return undefined;
+}
+
+/** Sets the nice value of a machine's emulator, which determines its share of a saturated host. */
+export async function setNice(number: number, nice: number): Promise<void> {
+  const { leader } = await (await lab.machine(number)).status();
+  if (leader === undefined) throw new Error(`cannot set the priority of m${number}: it is off`);
+  // QEMU's I/O threads can exit at any time. renice then fails, but still changes the others.
+  await execa("renice", [String(nice), "--pid", ...(await readdir(`/proc/${leader}/task`))], {
+    reject: false,
+  });
+  // Outside a CPU cgroup, the kernel first divides its time among sessions, and each emulator has its own.
+  const autogroup = `/proc/${leader}/autogroup`;
+  if (existsSync(autogroup)) await writeFile(autogroup, String(nice));
 }
 
 /** Whether a command succeeds on machine `number`. */

@@ -23,5 +23,5 @@ export function isControllerUnavailable(message: string): boolean {
 export function isRepeatable([verb = "", ...rest]: readonly string[]): boolean {
   if (verb === "patch") return rest.includes("--type=merge");
   if (verb === "delete") return rest.includes("--ignore-not-found");
-  return ["get", "logs", "apply"].includes(verb);
+  return ["get", "logs", "apply", "wait"].includes(verb);
 }

@@ -37,6 +37,7 @@ describe("outages in scenarios", () => {
   it("repeats only requests that may be applied twice", () => {
     const safe = [
       "get pods",
+      "wait pod/a --for=condition=Ready",
       "apply --filename=-",
       "patch a b --type=merge",
       "delete a b --ignore-not-found",

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { machineSizeFrom } from "@cluster-os/lab";
 import { expect } from "chai";
+import { execa } from "execa";
 import { clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
 import {
   bootOf,
@@ -12,6 +13,7 @@ import {
   nameOf,
   on,
   runContract,
+  setNice,
   SLOW_POLL_MS,
   statusOf,
   succeedsOn,
@@ -37,6 +39,8 @@ const UP = [
  * which on two cores takes a third of the run and tests nothing new.
  */
 const PART = process.env["CLUSTER_OS_VM_PART"] ?? "most";
+/** Gives a worker a third of the server's weight on the host. */
+const WORKER_NICE = 5;
 
 describe(`${NODES} virtual machines with their own kernels`, function () {
   this.timeout(40 * MINUTE_MS);
@@ -86,6 +90,9 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
     for (const machine of withPower()) {
       const features = await on(machine, "cat", "/sys/kernel/debug/sched/features");
       expect(features.includes("NO_WAKEUP_PREEMPTION"), features).to.equal(isEmulated);
+      const { leader } = await (await lab.machine(machine)).status();
+      const { stdout: policy } = await execa("chrt", ["--pid", String(leader)]);
+      expect(policy.includes("SCHED_BATCH"), policy).to.equal(isEmulated);
     }
   });
 
@@ -152,7 +159,7 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
   });
 
   it("pass the contract suite of the WireGuard binding", async () => {
-    expect(await runContract(1)).to.match(/^ +\d+ passing/m);
+    expect(await runContract(await findWorker(withPower()))).to.match(/^ +\d+ passing/m);
   });
 
   (PART === "machines" ? describe.skip : describe)("as a Kubernetes cluster", () => {
@@ -161,6 +168,9 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
     after(() => tolerateOutages(0));
 
     it("form it, and become Ready ClusterNodes", async () => {
+      // With only half of a two-core host, a starting server falls so far behind that its controllers exit.
+      for (const one of withPower())
+        if ((await statusOf(one)).role === "worker") await setNice(one, WORKER_NICE);
       // Emulation keeps both host cores busy until then, so the time depends on their speed.
       await allReady(withPower(), 35 * MINUTE_MS);
     });
@@ -172,26 +182,28 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
       }
     });
 
+    // A node is Ready before its pods are. The next tests' pods would otherwise queue behind them.
+    it("run the add-ons and the operators", async () => {
+      const areReady = async (): Promise<boolean> => {
+        const { items } = await kubectlJson<{ items: Pod[] }>("get", "pods", "--all-namespaces");
+        const pods = items.filter(({ metadata }) => metadata.namespace !== "default");
+        return (
+          pods.length > 0 && pods.every(({ status }) => status.containerStatuses?.every(({ ready }) => ready))
+        );
+      };
+      await eventually("all system pods are ready", areReady, 20 * MINUTE_MS, MINUTE_MS);
+      // The server has caught up, and a worker needs its full share to start a pod in time.
+      for (const one of withPower()) await setNice(one, 0);
+    });
+
     it("enforce a pod's limits with cgroup v2", async () => {
       await apply(join(import.meta.dirname, "limits.yaml"));
-      const greedy = async () => (await podOf("greedy")).status.containerStatuses?.[0]?.state.terminated;
-      await eventually(
-        "the greedy pod is killed",
-        async () => (await greedy()) !== undefined,
-        5 * MINUTE_MS,
-        SLOW_POLL_MS,
-      );
+      const greedy = await untilPhase("greedy", "Failed", 5);
       // The runtime may see the exit before the OOM event, so its termination reason is unreliable.
-      expect((await greedy())?.exitCode).to.equal(128 + 9);
-      const onNode = await machineOf((await podOf("greedy")).spec.nodeName ?? "");
+      expect(greedy.status.containerStatuses?.[0]?.state.terminated?.exitCode).to.equal(128 + 9);
+      const onNode = await machineOf(greedy.spec.nodeName ?? "");
       expect(await on(onNode, "dmesg")).to.include("Memory cgroup out of memory: Killed process");
-      await eventually(
-        "modest runs",
-        async () => (await podOf("modest")).status.phase === "Running",
-        5 * MINUTE_MS,
-        SLOW_POLL_MS,
-      );
-      const { metadata, spec } = await podOf("modest");
+      const { metadata, spec } = await untilPhase("modest", "Running", 5);
       const machine = await machineOf(spec.nodeName ?? "");
       const slice = `*pod${metadata.uid.replaceAll("-", "_")}.slice`;
       const limits = await on(machine, "find", "/sys/fs/cgroup/kubepods.slice", "-name", slice);
@@ -201,9 +213,8 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
 
     it("let a pod reach a Service on another node by name", async () => {
       await apply(join(import.meta.dirname, "../../../docs/examples/greeter.yaml"));
-      const isDone = async (): Promise<boolean> => (await podOf("asker")).status.phase === "Succeeded";
-      await eventually("the client's response", isDone, 8 * MINUTE_MS, SLOW_POLL_MS);
-      const [greeter, asker] = [await podOf("greeter"), await podOf("asker")];
+      const asker = await untilPhase("asker", "Succeeded", 8);
+      const greeter = await untilPhase("greeter", "Running", 1);
       // The greeter sees the asker's own address: traffic between pods is not masqueraded.
       expect(await must(["kubectl", "logs", "asker"])).to.include(asker.status.podIP);
       expect(asker.spec.nodeName).to.not.equal(greeter.spec.nodeName);
@@ -322,7 +333,11 @@ async function findWorker(machines: readonly number[]): Promise<number> {
 /** Waits until these machines' nodes are Ready. While the API does not respond, none counts as Ready. */
 async function allReady(machines: readonly number[], timeoutMs: number): Promise<void> {
   const names = await Promise.all(machines.map(nameOf));
+  // node-agent's copy of the condition costs a tenth of kubectl to read, and does not exist after a reboot.
+  const reportsReady = async (one: number): Promise<boolean> =>
+    (JSON.parse(await on(one, "cat", "/run/cluster-os/ready.json")) as { status?: string }).status === "True";
   const areReady = async (): Promise<boolean> => {
+    if (!(await everywhere(machines, reportsReady))) return false;
     const nodes = await clusterNodes().catch(() => []);
     return names.every((name) => nodes.some((node) => node.metadata.name === name && isReady(node)));
   };
@@ -339,23 +354,32 @@ async function everywhere(
 }
 
 interface Pod {
-  readonly metadata: { readonly uid: string };
+  readonly metadata: { readonly uid: string; readonly namespace: string };
   readonly spec: { readonly nodeName?: string };
   readonly status: {
-    readonly phase?: string;
     readonly podIP?: string;
     readonly containerStatuses?: readonly {
+      readonly ready: boolean;
       readonly state: { readonly terminated?: { readonly exitCode: number } };
     }[];
   };
 }
 
-function podOf(name: string): Promise<Pod> {
-  return kubectlJson("get", "pod", name);
+/** Returns a pod once it is in this phase. It uses a watch, because polls with kubectl take an eighth of the server's time. */
+function untilPhase(name: string, phase: string, minutes: number): Promise<Pod> {
+  return kubectlJson(
+    "wait",
+    `pod/${name}`,
+    `--for=jsonpath={.status.phase}=${phase}`,
+    `--timeout=${minutes}m`,
+  );
 }
 
 async function apply(file: string): Promise<void> {
-  await must(["kubectl", "apply", "--filename=-"], { input: await readFile(file, "utf8") });
+  // Validation would make the server build its OpenAPI document.
+  await must(["kubectl", "apply", "--validate=false", "--filename=-"], {
+    input: await readFile(file, "utf8"),
+  });
 }
 
 async function machineOf(node: string): Promise<number> {

@@ -1,6 +1,7 @@
 import { expect } from "chai";
 import { must, patch } from "../../support/cluster-os.ts";
-import { eventually, on, succeedsOn } from "../../support/emulated.ts";
+import { eventually, on, SLOW_POLL_MS, succeedsOn } from "../../support/emulated.ts";
+import { tolerateOutages } from "../../support/outages.ts";
 import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
 import { nodeStates, slurmCluster } from "../../support/slurm.ts";
 
@@ -38,11 +39,14 @@ function describeSlurmLimits(this: Mocha.Suite): void {
     await must(["up", "--driver", "qemu", "--nodes", "1", "--max-servers", "1", "--no-wait"]);
   });
 
+  // While the add-ons start, an emulated server can miss kubectl's fixed limit of 10 s for the TLS handshake.
+  before(() => tolerateOutages(5 * MINUTE_MS));
+  after(() => tolerateOutages(0));
   after(tearDownLab);
 
   it("runs jobs as a single-node cluster", async () => {
     const isIdle = async (): Promise<boolean> => (await nodeStates(1))?.["idle"] === 1;
-    await eventually("an idle node", isIdle, 30 * MINUTE_MS);
+    await eventually("an idle node", isIdle, 30 * MINUTE_MS, SLOW_POLL_MS);
     expect(await on(1, ...srun("hostname"))).to.equal(await on(1, "hostname"));
   });
 
@@ -51,7 +55,7 @@ function describeSlurmLimits(this: Mocha.Suite): void {
     const hasSwitched = async (): Promise<boolean> =>
       (await slurmCluster()).status?.jobConfinement?.mode === "Disabled" &&
       (await nodeStates(1))?.["idle"] === 1;
-    await eventually("the switch", hasSwitched, 15 * MINUTE_MS);
+    await eventually("the switch", hasSwitched, 15 * MINUTE_MS, SLOW_POLL_MS);
     expect(await on(1, ...srun("cat", "/proc/self/cgroup"))).to.contain(UNIT);
   });
 
