@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { getPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import type { NodeStatus } from "@cluster-os/api";
 import { Lab } from "@cluster-os/lab";
@@ -38,7 +38,8 @@ export async function eventually(
   console.log(`        (${what}: ${((performance.now() - started) / 1000).toFixed(0)} s)`);
 }
 
-async function findPanic(): Promise<string | undefined> {
+/** Describes the first kernel panic among the machines, if any. */
+export async function findPanic(): Promise<string | undefined> {
   for (const machine of await lab.machines()) {
     const { fault } = await machine.status();
     if (fault !== undefined) return `the kernel of ${machine.name} panicked: ${fault}`;
@@ -50,10 +51,10 @@ async function findPanic(): Promise<string | undefined> {
 export async function setNice(number: number, nice: number): Promise<void> {
   const { leader } = await (await lab.machine(number)).status();
   if (leader === undefined) throw new Error(`cannot set the priority of m${number}: it is off`);
+  const threads = await readdir(`/proc/${leader}/task`);
   // QEMU's I/O threads can exit at any time. renice then fails, but still changes the others.
-  await execa("renice", [String(nice), "--pid", ...(await readdir(`/proc/${leader}/task`))], {
-    reject: false,
-  });
+  const { stderr } = await execa("renice", [String(nice), "--pid", ...threads], { reject: false });
+  if (getPriority(leader) !== nice) throw new Error(`cannot set the priority of m${number}: ${stderr}`);
   // Outside a CPU cgroup, the kernel first divides its time among sessions, and each emulator has its own.
   const autogroup = `/proc/${leader}/autogroup`;
   if (existsSync(autogroup)) await writeFile(autogroup, String(nice));

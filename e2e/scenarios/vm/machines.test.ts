@@ -3,10 +3,11 @@ import { join } from "node:path";
 import { machineSizeFrom } from "@cluster-os/lab";
 import { expect } from "chai";
 import { execa } from "execa";
-import { clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
+import { applyExample, clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
 import {
   bootOf,
   eventually,
+  findPanic,
   handshakesOf,
   kindOfLink,
   lab,
@@ -41,6 +42,16 @@ const UP = [
 const PART = process.env["CLUSTER_OS_VM_PART"] ?? "most";
 /** Gives a worker a third of the server's weight on the host. */
 const WORKER_NICE = 5;
+/** The name prefixes of the pods that every cluster runs. */
+const SYSTEM_PODS = [
+  "cluster-os-metrics-server",
+  "cluster-os-network-policy",
+  "clusternode-operator",
+  "coredns",
+  "kube-proxy",
+  "slurm-operator",
+  "workspace-operator",
+];
 
 describe(`${NODES} virtual machines with their own kernels`, function () {
   this.timeout(40 * MINUTE_MS);
@@ -167,57 +178,68 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
     before(() => tolerateOutages(5 * MINUTE_MS));
     after(() => tolerateOutages(0));
 
-    it("form it, and become Ready ClusterNodes", async () => {
+    describe("at startup", () => {
       // With only half of a two-core host, a starting server falls so far behind that its controllers exit.
-      for (const one of withPower())
-        if ((await statusOf(one)).role === "worker") await setNice(one, WORKER_NICE);
-      // Emulation keeps both host cores busy until then, so the time depends on their speed.
-      await allReady(withPower(), 35 * MINUTE_MS);
+      before(async () => {
+        for (const one of withPower())
+          if ((await statusOf(one)).role === "worker") await setNice(one, WORKER_NICE);
+      });
+      // A worker needs its full share to start a pod in time.
+      after(async () => {
+        for (const one of withPower()) await setNice(one, 0);
+      });
+
+      it("become Ready ClusterNodes", async () => {
+        // Emulation keeps both host cores busy until then, so the time depends on their speed.
+        await allReady(withPower(), 35 * MINUTE_MS);
+      });
+
+      it("run their node agents", async () => {
+        for (const machine of withPower()) {
+          const unit = "cluster-os-node-agent.service";
+          expect(await on(machine, "systemctl", "is-active", unit)).to.equal("active");
+        }
+      });
+
+      // A node is Ready before its pods are. The next tests' pods would otherwise queue behind them.
+      it("run the add-ons and the operators", async () => {
+        const areReady = async (): Promise<boolean> => {
+          const { items } = await kubectlJson<{ items: Pod[] }>("get", "pods", "--all-namespaces");
+          const pods = items.filter(({ metadata }) => metadata.namespace !== "default");
+          return (
+            SYSTEM_PODS.every((prefix) => pods.some(({ metadata }) => metadata.name.startsWith(prefix))) &&
+            pods.every(({ status }) => status.containerStatuses?.every(({ ready }) => ready))
+          );
+        };
+        await eventually("all system pods are ready", areReady, 20 * MINUTE_MS, MINUTE_MS);
+      });
     });
 
-    it("run their node agents", async () => {
-      for (const machine of withPower()) {
-        const unit = "cluster-os-node-agent.service";
-        expect(await on(machine, "systemctl", "is-active", unit)).to.equal("active");
-      }
-    });
+    describe("with a user's pods", () => {
+      it("enforce a pod's limits with cgroup v2", async () => {
+        const input = await readFile(join(import.meta.dirname, "limits.yaml"), "utf8");
+        await must(["kubectl", "apply", "--filename=-"], { input });
+        const greedy = await untilPhase("greedy", "Failed", 5);
+        // The runtime may see the exit before the OOM event, so its termination reason is unreliable.
+        expect(greedy.status.containerStatuses?.[0]?.state.terminated?.exitCode).to.equal(128 + 9);
+        const onNode = await machineOf(greedy.spec.nodeName ?? "");
+        expect(await on(onNode, "dmesg")).to.include("Memory cgroup out of memory: Killed process");
+        const { metadata, spec } = await untilPhase("modest", "Running", 5);
+        const machine = await machineOf(spec.nodeName ?? "");
+        const slice = `*pod${metadata.uid.replaceAll("-", "_")}.slice`;
+        const limits = await on(machine, "find", "/sys/fs/cgroup/kubepods.slice", "-name", slice);
+        expect(await on(machine, "cat", `${limits}/cpu.max`)).to.equal("20000 100000");
+        expect(await on(machine, "cat", `${limits}/memory.max`)).to.equal(String(64 * 2 ** 20));
+      });
 
-    // A node is Ready before its pods are. The next tests' pods would otherwise queue behind them.
-    it("run the add-ons and the operators", async () => {
-      const areReady = async (): Promise<boolean> => {
-        const { items } = await kubectlJson<{ items: Pod[] }>("get", "pods", "--all-namespaces");
-        const pods = items.filter(({ metadata }) => metadata.namespace !== "default");
-        return (
-          pods.length > 0 && pods.every(({ status }) => status.containerStatuses?.every(({ ready }) => ready))
-        );
-      };
-      await eventually("all system pods are ready", areReady, 20 * MINUTE_MS, MINUTE_MS);
-      // The server has caught up, and a worker needs its full share to start a pod in time.
-      for (const one of withPower()) await setNice(one, 0);
-    });
-
-    it("enforce a pod's limits with cgroup v2", async () => {
-      await apply(join(import.meta.dirname, "limits.yaml"));
-      const greedy = await untilPhase("greedy", "Failed", 5);
-      // The runtime may see the exit before the OOM event, so its termination reason is unreliable.
-      expect(greedy.status.containerStatuses?.[0]?.state.terminated?.exitCode).to.equal(128 + 9);
-      const onNode = await machineOf(greedy.spec.nodeName ?? "");
-      expect(await on(onNode, "dmesg")).to.include("Memory cgroup out of memory: Killed process");
-      const { metadata, spec } = await untilPhase("modest", "Running", 5);
-      const machine = await machineOf(spec.nodeName ?? "");
-      const slice = `*pod${metadata.uid.replaceAll("-", "_")}.slice`;
-      const limits = await on(machine, "find", "/sys/fs/cgroup/kubepods.slice", "-name", slice);
-      expect(await on(machine, "cat", `${limits}/cpu.max`)).to.equal("20000 100000");
-      expect(await on(machine, "cat", `${limits}/memory.max`)).to.equal(String(64 * 2 ** 20));
-    });
-
-    it("let a pod reach a Service on another node by name", async () => {
-      await apply(join(import.meta.dirname, "../../../docs/examples/greeter.yaml"));
-      const asker = await untilPhase("asker", "Succeeded", 8);
-      const greeter = await untilPhase("greeter", "Running", 1);
-      // The greeter sees the asker's own address: traffic between pods is not masqueraded.
-      expect(await must(["kubectl", "logs", "asker"])).to.include(asker.status.podIP);
-      expect(asker.spec.nodeName).to.not.equal(greeter.spec.nodeName);
+      it("let a pod reach a Service on another node by name", async () => {
+        await applyExample("greeter.yaml");
+        const asker = await untilPhase("asker", "Succeeded", 8);
+        const greeter = await untilPhase("greeter", "Running", 1);
+        // The greeter sees the asker's own address: traffic between pods is not masqueraded.
+        expect(await must(["kubectl", "logs", "asker"])).to.include(asker.status.podIP);
+        expect(asker.spec.nodeName).to.not.equal(greeter.spec.nodeName);
+      });
     });
   });
 
@@ -354,7 +376,7 @@ async function everywhere(
 }
 
 interface Pod {
-  readonly metadata: { readonly uid: string; readonly namespace: string };
+  readonly metadata: { readonly uid: string; readonly name: string; readonly namespace: string };
   readonly spec: { readonly nodeName?: string };
   readonly status: {
     readonly podIP?: string;
@@ -366,20 +388,14 @@ interface Pod {
 }
 
 /** Returns a pod once it is in this phase. It uses a watch, because polls with kubectl take an eighth of the server's time. */
-function untilPhase(name: string, phase: string, minutes: number): Promise<Pod> {
-  return kubectlJson(
-    "wait",
-    `pod/${name}`,
-    `--for=jsonpath={.status.phase}=${phase}`,
-    `--timeout=${minutes}m`,
-  );
-}
-
-async function apply(file: string): Promise<void> {
-  // Validation would make the server build its OpenAPI document.
-  await must(["kubectl", "apply", "--validate=false", "--filename=-"], {
-    input: await readFile(file, "utf8"),
-  });
+async function untilPhase(name: string, phase: string, minutes: number): Promise<Pod> {
+  const condition = `--for=jsonpath={.status.phase}=${phase}`;
+  try {
+    return await kubectlJson<Pod>("wait", `pod/${name}`, condition, `--timeout=${minutes}m`);
+  } catch (error) {
+    const panic = await findPanic();
+    throw panic === undefined ? error : new Error(panic, { cause: error });
+  }
 }
 
 async function machineOf(node: string): Promise<number> {
