@@ -24,7 +24,7 @@ const ALLOWED_SKIPS: readonly AllowedSkip[] = [
   },
   {
     title:
-      / as a Kubernetes cluster | when one reboots becomes Ready again$| when the last one is powered on /,
+      / as a Kubernetes cluster | when one reboots (becomes Ready|runs its system pods) again$| when the last one is powered on /,
     stages: /^(vm|scenarios:vm.*)$/,
     reason: "the VM scenario has a short and a full variant, and each skips the other's tests",
   },

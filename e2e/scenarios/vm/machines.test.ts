@@ -201,18 +201,7 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
         }
       });
 
-      // A node is Ready before its pods are. The next tests' pods would otherwise queue behind them.
-      it("run the add-ons and the operators", async () => {
-        const areReady = async (): Promise<boolean> => {
-          const { items } = await kubectlJson<{ items: Pod[] }>("get", "pods", "--all-namespaces");
-          const pods = items.filter(({ metadata }) => metadata.namespace !== "default");
-          return (
-            SYSTEM_PODS.every((prefix) => pods.some(({ metadata }) => metadata.name.startsWith(prefix))) &&
-            pods.every(({ status }) => status.containerStatuses?.every(({ ready }) => ready))
-          );
-        };
-        await eventually("all system pods are ready", areReady, 20 * MINUTE_MS, MINUTE_MS);
-      });
+      it("run the add-ons and the operators", untilSystemPodsReady);
     });
 
     describe("with a user's pods", () => {
@@ -262,6 +251,11 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
       if (PART === "machines") this.skip();
       await allReady(withPower(), 10 * MINUTE_MS);
     });
+
+    it("runs its system pods again", async function () {
+      if (PART === "machines") this.skip();
+      await untilSystemPodsReady();
+    });
   });
 
   (INITIAL_MEMBERS === NODES ? describe.skip : describe)("when the last one is powered on", () => {
@@ -271,7 +265,7 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
       await must(["start", `m${NODES}`]);
       const named = async (): Promise<boolean> => /^n-[a-z2-7]{10}$/.test((name = await nameOf(NODES)));
       await eventually("its name", named, 10 * MINUTE_MS);
-      await eventually("the others see it", () => isSeen(name, true), 5 * MINUTE_MS);
+      await eventually("the others see it", () => isSeen(name, true), 10 * MINUTE_MS, SLOW_POLL_MS);
       poweredOff = undefined;
       const isMeshed = async (): Promise<boolean> => (await statusOf(NODES)).mesh?.peers.length === NODES - 1;
       await eventually("its mesh", isMeshed, 10 * MINUTE_MS);
@@ -298,7 +292,7 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
 
     it("rejoins automatically with the same identity", async () => {
       await must(["start", `m${NODES}`]);
-      await eventually("its return is detected", () => isSeen(name, true), 10 * MINUTE_MS);
+      await eventually("its return is detected", () => isSeen(name, true), 10 * MINUTE_MS, SLOW_POLL_MS);
       poweredOff = undefined;
       expect(await nameOf(NODES)).to.equal(name);
     });
@@ -379,12 +373,30 @@ interface Pod {
   readonly metadata: { readonly uid: string; readonly name: string; readonly namespace: string };
   readonly spec: { readonly nodeName?: string };
   readonly status: {
+    readonly phase: string;
     readonly podIP?: string;
     readonly containerStatuses?: readonly {
       readonly ready: boolean;
       readonly state: { readonly terminated?: { readonly exitCode: number } };
     }[];
   };
+}
+
+/** A node is Ready before its pods are. While they start, two host cores have no time left for other pods or another machine. */
+async function untilSystemPodsReady(): Promise<void> {
+  const areReady = async (): Promise<boolean> => {
+    const { items } = await kubectlJson<{ items: Pod[] }>("get", "pods", "--all-namespaces");
+    // A shutdown can leave terminated pods beside their replacements.
+    const pods = items.filter(
+      ({ metadata, status }) =>
+        metadata.namespace !== "default" && !["Failed", "Succeeded"].includes(status.phase),
+    );
+    return (
+      SYSTEM_PODS.every((prefix) => pods.some(({ metadata }) => metadata.name.startsWith(prefix))) &&
+      pods.every(({ status }) => status.containerStatuses?.every(({ ready }) => ready))
+    );
+  };
+  await eventually("all system pods are ready", areReady, 20 * MINUTE_MS, MINUTE_MS);
 }
 
 /** Returns a pod once it is in this phase. It uses a watch, because polls with kubectl take an eighth of the server's time. */
