@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { machineSizeFrom } from "@cluster-os/lab";
 import { expect } from "chai";
@@ -40,6 +41,8 @@ const UP = [
  * which on two cores takes a third of the run and tests nothing new.
  */
 const PART = process.env["CLUSTER_OS_VM_PART"] ?? "most";
+/** Two emulated Kubernetes nodes nearly fill two cores. If a third machine boots beside them, the server stops responding. */
+const REPLACES_WORKER = PART === "most" && availableParallelism() <= 2;
 /** Gives a worker a third of the server's weight on the host. */
 const WORKER_NICE = 5;
 /** The name prefixes of the pods that every cluster runs. */
@@ -60,7 +63,9 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
 
   let bare: HostState | undefined;
   let poweredOff: number | undefined;
-  const withPower = (): readonly number[] => MACHINES.filter((one) => one !== poweredOff);
+  let replacedWorker: number | undefined;
+  const withPower = (): readonly number[] =>
+    MACHINES.filter((one) => one !== poweredOff && one !== replacedWorker);
   /** Whether all powered-on nodes see this node as alive, or all see it as failed. */
   const isSeen = async (name: string, alive: boolean): Promise<boolean> => {
     const views = await Promise.all(withPower().map(async (one) => (await statusOf(one)).mesh?.peers ?? []));
@@ -261,13 +266,21 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
   (INITIAL_MEMBERS === NODES ? describe.skip : describe)("when the last one is powered on", () => {
     let name = "";
 
+    before("a small host powers off the worker", async () => {
+      if (!REPLACES_WORKER) return;
+      replacedWorker = await findWorker(withPower());
+      await must(["kill", `m${replacedWorker}`]);
+    });
+
     it("joins the cluster", async () => {
       await must(["start", `m${NODES}`]);
       const named = async (): Promise<boolean> => /^n-[a-z2-7]{10}$/.test((name = await nameOf(NODES)));
       await eventually("its name", named, 10 * MINUTE_MS);
       await eventually("the others see it", () => isSeen(name, true), 10 * MINUTE_MS, SLOW_POLL_MS);
       poweredOff = undefined;
-      const isMeshed = async (): Promise<boolean> => (await statusOf(NODES)).mesh?.peers.length === NODES - 1;
+      const isMeshed = async (): Promise<boolean> =>
+        (await statusOf(NODES)).mesh?.peers.filter(({ isAlive }) => isAlive).length ===
+        withPower().length - 1;
       await eventually("its mesh", isMeshed, 10 * MINUTE_MS);
       expect(await kindOfLink(NODES, "cos0")).to.equal("wireguard");
     });
@@ -282,7 +295,15 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
       poweredOff = NODES;
       await eventually("its failure is detected", () => isSeen(name, false), 5 * MINUTE_MS);
       if (PART === "machines") return;
-      const write = ["kubectl", "create", "configmap", "from-after", "--request-timeout=20s"];
+      // The write must be repeatable, because an attempt that timed out may have been applied.
+      const write = [
+        "kubectl",
+        "annotate",
+        "namespace/default",
+        `written=${Date.now()}`,
+        "--overwrite",
+        "--request-timeout=20s",
+      ];
       await eventually("a write", async () => (await clusterOs(write)).exitCode === 0, 5 * MINUTE_MS);
     });
 
