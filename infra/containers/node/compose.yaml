@@ -2,7 +2,7 @@
 name: cluster-os
 
 x-node: &node
-  image: localhost/cluster-os-node:0.2.0
+  image: localhost/cluster-os-node:0.3.0
   # Not a sandbox: a node mounts file systems, creates network interfaces and runs containers. This also gives it /dev/fuse for
   # /home, and loop devices for software environments.
   privileged: true
