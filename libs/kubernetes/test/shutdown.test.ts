@@ -15,10 +15,10 @@ import { nodeName, placement, realHostFacts, server } from "./fixtures.ts";
 const { signal } = new AbortController();
 const fakeHost = () => new FakeHost(new FakeCluster(), nodeName(1), server(1).address);
 
-describe("graceful node shutdown with k3s", () => {
+describe("graceful node shutdown and single-process OOM kills with k3s", () => {
   for (const [name, existing, expected] of [
-    ["is on for a new node", undefined, "30s"],
-    ["stays off for an upgraded node", "failSwapOn: false\n", undefined],
+    ["are on for a new node", undefined, "30s"],
+    ["stay off for an upgraded node", "failSwapOn: false\n", undefined],
   ] as const) {
     it(`${name}, also after a restart`, async () => {
       const host = Object.assign(fakeHost(), { facts: realHostFacts });
@@ -27,6 +27,7 @@ describe("graceful node shutdown with k3s", () => {
       for (let start = 0; start < 2; start += 1) await configureK3sHost(context, placement(1), signal);
       const settings = parse(host.files.get(K3S.kubeletDropIn) ?? "") as Record<string, unknown>;
       expect(settings["shutdownGracePeriod"]).to.equal(expected);
+      expect(settings["singleProcessOOMKill"]).to.equal(existing ? undefined : true);
     });
   }
 });

@@ -103,9 +103,12 @@ export function renderKubeletDropIn(
 ): string {
   // A node whose previous file has no graceful shutdown keeps it off: with it, a reboot terminates pods without a controller.
   const isGraceful = !facts.isContainer && (previous?.includes("shutdownGracePeriod") ?? true);
+  // node-agent sets this for the pool, so that a large cell does not kill its notebook server, but only after k3s has started.
+  const killsOneProcess = previous?.includes("singleProcessOOMKill") ?? true;
   return yamlDocuments({
     ...kubeletSettings(timeouts),
     ...(isGraceful && GRACEFUL_SHUTDOWN),
+    ...(killsOneProcess && { singleProcessOOMKill: true }),
     address: placement.meshAddress,
     ...(facts.cgroupVersion === 1 && { failCgroupV1: false }),
   });
