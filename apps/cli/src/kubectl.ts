@@ -1,5 +1,7 @@
+import { KUBELET_KUBECONFIGS } from "@cluster-os/api";
 import { ApiOutageError } from "./api-errors.ts";
 import { CommandError, type Context } from "./command.ts";
+import { readFrom } from "./doctor/read.ts";
 import { observe } from "./site.ts";
 import type { Host, Observation } from "./hosts.ts";
 import { waitForApi } from "./wait-for-api.ts";
@@ -7,8 +9,12 @@ import { hasStartingServer, isMember } from "./best-informed.ts";
 
 /** The administrator's kubeconfig, which exists only on servers. */
 export const ADMIN_KUBECONFIG = "/etc/kubernetes/admin.conf";
-/** The only kubeconfig that a worker has. */
-export const KUBELET_KUBECONFIG = "/etc/kubernetes/kubelet.conf";
+
+/** Returns the path of the kubelet's kubeconfig, which depends on the node's distribution. */
+export async function kubeletKubeconfig(host: Host): Promise<string> {
+  const { kubeadm, k3s } = KUBELET_KUBECONFIGS;
+  return (await readFrom(host, ["ls", k3s]))?.trim() === k3s ? k3s : kubeadm;
+}
 
 /** Builds a kubectl command line that runs as the administrator. */
 export function kubectlCommand(args: readonly string[]): readonly string[] {

@@ -78,6 +78,20 @@ describe("leave with shared storage", () => {
     expect(machine.ran).to.deep.equal(["leave {}"]);
   });
 
+  for (const path of ["/etc/kubernetes/kubelet.conf", "/var/lib/rancher/k3s/agent/kubelet.kubeconfig"]) {
+    it(`proceeds on a worker whose only kubeconfig is ${path}`, async () => {
+      const { lab, machine } = cluster(filesystem(3));
+      machine.response = nodeStatus(1, { role: "worker" });
+      machine.outputs.set(`ls ${path}`, `${path}\n`);
+      const connect = machine.kubernetes;
+      machine.kubernetes = (access) =>
+        access.kubeconfig === path ? connect(access) : Promise.reject(new Error("no such file"));
+      const { exitCode, stderr } = await type("leave m1", { lab, secondsPerClockRead: 30 });
+      expect(exitCode, stderr).to.equal(0);
+      expect(machine.ran).to.include("leave {}");
+    });
+  }
+
   for (const [when, filesystems, message] of [
     ["the node has the last copy", [filesystem(1)], "last copy"],
     ["the API is down", [new Error("connection refused")], "connection refused"],

@@ -42,3 +42,4 @@ export * from "./alerts.ts";
 export * from "./backup/index.ts";
 export * from "./monitoring.ts";
 export * from "./deprecated.ts";
+export { KUBELET_KUBECONFIGS } from "./kubelet.ts";

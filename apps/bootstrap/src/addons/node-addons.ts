@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { JUPYTER_PACKAGE_PATH } from "@cluster-os/api";
+import { JUPYTER_PACKAGE_PATH, KUBELET_KUBECONFIGS } from "@cluster-os/api";
 import { nodeName } from "@cluster-os/identity";
 import type { KubeClient } from "@cluster-os/kube";
 import { anyOf, type Trigger } from "@cluster-os/reconcile";
@@ -12,11 +12,6 @@ import type { View } from "../view.ts";
 import { openKube } from "../server/kube.ts";
 import { describeLan, LanObjects } from "./lan.ts";
 import { ServingCertificate } from "./serving-certificate.ts";
-
-const KUBELET_KUBECONFIG = {
-  kubeadm: "/etc/kubernetes/kubelet.conf",
-  k3s: "/var/lib/rancher/k3s/agent/kubelet.kubeconfig",
-};
 
 export interface NodeAddonsOptions {
   readonly daemon: DaemonOptions;
@@ -74,7 +69,7 @@ export class NodeAddons {
     const { daemon, firewall } = this.#options;
     const { config, distribution, keys } = daemon;
     const address = this.#options.view.selfAddress;
-    const kubeconfig = KUBELET_KUBECONFIG[distribution.name === "k3s" ? "k3s" : "kubeadm"];
+    const kubeconfig = KUBELET_KUBECONFIGS[distribution.name === "k3s" ? "k3s" : "kubeadm"];
     if (address === undefined || !existsSync(kubeconfig)) return;
     const name = nodeName(keys.identity.nodeId);
     const kube = (this.#kube ??= await openKube(kubeconfig, daemon.timeouts));

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { IMAGES_DIRECTORY } from "@cluster-os/api";
+import { IMAGES_DIRECTORY, KUBELET_KUBECONFIGS } from "@cluster-os/api";
 
 /** Where a distribution's containerd is, and how it is configured. */
 export interface Runtime {
@@ -26,7 +26,7 @@ export function runtimeOf(distribution: string): Runtime {
       hostsDirectory: `${K3S_AGENT}/etc/containerd/certs.d`,
       stateDirectory: IMAGES_DIRECTORY,
       variablePrefix: "CONTAINERD_",
-      kubeletKubeconfig: `${K3S_AGENT}/kubelet.kubeconfig`,
+      kubeletKubeconfig: KUBELET_KUBECONFIGS.k3s,
     };
   return {
     ctr: ["ctr"],
@@ -35,7 +35,7 @@ export function runtimeOf(distribution: string): Runtime {
     stateDirectory: IMAGES_DIRECTORY,
     unit: "containerd.service",
     variablePrefix: "",
-    kubeletKubeconfig: "/etc/kubernetes/kubelet.conf",
+    kubeletKubeconfig: KUBELET_KUBECONFIGS.kubeadm,
   };
 }
 

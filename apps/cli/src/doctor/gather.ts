@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import type { ClusterStatus } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseTracking } from "@cluster-os/time";
-import { KUBELET_KUBECONFIG } from "../kubectl.ts";
+import { kubeletKubeconfig } from "../kubectl.ts";
 import type { Host } from "../hosts.ts";
 import { isMember } from "../best-informed.ts";
 import { UNITS } from "./checks/units.ts";
@@ -198,14 +198,9 @@ export function parseCertificate(path: string, pem: string): readonly Certificat
 }
 
 async function queryApi(host: Host, retryMs: number): Promise<HostFacts["api"]> {
-  if ((await readFrom(host, ["ls", KUBELET_KUBECONFIG])) === undefined) return undefined;
-  const argv = [
-    "kubectl",
-    `--kubeconfig=${KUBELET_KUBECONFIG}`,
-    "--request-timeout=4s",
-    "get",
-    "--raw=/readyz",
-  ];
+  const kubeconfig = await kubeletKubeconfig(host);
+  if ((await readFrom(host, ["ls", kubeconfig])) === undefined) return undefined;
+  const argv = ["kubectl", `--kubeconfig=${kubeconfig}`, "--request-timeout=4s", "get", "--raw=/readyz"];
   const check = async () => {
     const { exitCode, stdout, stderr } = await host.capture(argv);
     const response = (exitCode === 0 ? stdout : stderr).trim().split("\n").at(-1) ?? "";

@@ -8,7 +8,7 @@ import {
 } from "@cluster-os/api";
 import { readObject } from "../api-objects.ts";
 import { readFrom } from "../doctor/read.ts";
-import { ADMIN_KUBECONFIG, KUBELET_KUBECONFIG } from "../kubectl.ts";
+import { ADMIN_KUBECONFIG, kubeletKubeconfig } from "../kubectl.ts";
 import type { Host } from "../hosts.ts";
 
 /** Whether the package cluster-os-storage is installed. */
@@ -27,13 +27,13 @@ export async function readReport(host: Host): Promise<StorageNodeStatus | undefi
 }
 
 /** Returns undefined if the cluster has no shared storage. Throws if the API cannot be read. */
-export function readFilesystem(
+export async function readFilesystem(
   host: Host,
   role: string | undefined,
 ): Promise<SharedFilesystemObject | undefined> {
   return readObject(host, {
     resource: SharedFilesystem,
     name: SHARED_FILESYSTEM_NAME,
-    kubeconfig: role === "server" ? ADMIN_KUBECONFIG : KUBELET_KUBECONFIG,
+    kubeconfig: role === "server" ? ADMIN_KUBECONFIG : await kubeletKubeconfig(host),
   });
 }
