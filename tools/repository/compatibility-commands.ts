@@ -4,6 +4,7 @@ import type { Checkout } from "./compatibility-checkout.ts";
 
 interface Command {
   readonly name: string;
+  readonly usage: string;
   run(args: readonly string[], context: unknown): Promise<number>;
 }
 
@@ -14,11 +15,17 @@ const SYNONYMS = ["--help", "-h", "--version"];
 export async function commands(checkout: Checkout): Promise<readonly string[]> {
   const found: string[] = [];
   // It has no lab, node or terminal, so a command that parses no flags fails before it can do anything.
-  const emptyContext = {};
-  for (const command of await checkout.load<readonly Command[]>("apps/cli", "COMMANDS")) {
-    const flags = await flagsOf(() => command.run([], emptyContext));
-    found.push(`cluster-os ${command.name}`, ...flags.map((flag) => `cluster-os ${command.name} ${flag}`));
-  }
+  const emptyContext = { lab: { isPossible: false } };
+  for (const command of await checkout.load<readonly Command[]>("apps/cli", "COMMANDS"))
+    for (const words of [[], ...subcommandsOf(command).map((word) => [word])]) {
+      const name = ["cluster-os", command.name, ...words].join(" ");
+      const flags = await flagsOf(() => command.run(words, emptyContext));
+      found.push(name, ...flags.map((flag) => `${name} ${flag}`));
+    }
+  // No help lists the subcommands that only units run.
+  for (const unit of checkout.glob("infra/systemd/*.service"))
+    for (const [, words] of checkout.read(unit).matchAll(/cli\.js (\w+ \w+)/g))
+      found.push(`cluster-os ${words}`);
 
   type Run = (argv: readonly string[], context: unknown) => Promise<number>;
   const run = await checkout.load<Run>("apps/cli", "runCommandLine");
@@ -30,6 +37,12 @@ export async function commands(checkout: Checkout): Promise<readonly string[]> {
   type Settings = (name: string, args: readonly string[], env: object) => unknown;
   const settings = await checkout.load<Settings>("libs/kube", "operatorSettings");
   return [...found, ...(await flagsOf(() => settings("operator", [], {}))).map((flag) => `operator ${flag}`)];
+}
+
+/** The lower-case words of a usage line, without the values of flags and arguments. */
+function subcommandsOf({ usage }: Command): readonly string[] {
+  const words = usage.replaceAll(/(?<![\w-])--?[a-z][a-z-]*( \w[\w|-]*)?/g, "").split(/[\s[\]]+/);
+  return words.filter((word) => /^[a-z][a-z-]*$/.test(word));
 }
 
 /** Stops a program at its call of Node's `parseArgs`, and returns the options that it passed. None if it made no such call. */

@@ -6,7 +6,7 @@ import { fieldsOf } from "./compatibility-schemas.ts";
 import { KINDS, surfaceOf } from "./compatibility-surface.ts";
 import { read, root } from "./workspace.ts";
 
-/** The surface of commits 2597a4c and 2c63ed8. Never remove a line to make this test pass: keep the old name as an alias. */
+/** The surface of commits 2597a4c, 2c63ed8 and f5527f7. Never remove a line to make this test pass: keep the old name as an alias. */
 const RELEASED = read("tools/repository/compatibility-released.txt").trimEnd().split("\n");
 
 describe("the released surface", () => {
