@@ -74,9 +74,12 @@ const layerOf = (project: string): Layer => {
   expect(tags, `${project} has exactly one layer`).to.have.length(1);
   return tags[0]?.slice("layer:".length) as Layer;
 };
+/** Edge libraries that, like cores, have side effects only in src/drivers/. Their index exports both parts. */
+const SERVICES = ["libs/backup"];
 const pureDirectories = Object.entries(nodes)
   .filter(([project]) => ["base", "core", "test"].includes(layerOf(project)))
-  .map(([, { data }]) => data.root);
+  .map(([, { data }]) => data.root)
+  .concat(SERVICES);
 /** Entry points in those directories, which nothing imports. */
 const PROGRAMS: Readonly<Record<string, string>> = {
   "libs/simulator/src/explore.ts": "runs many simulations, reads its seed and reports their duration",
@@ -87,7 +90,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   "libs/simulator/src/explore-rotation.ts": "the same for gossip key rotation",
 };
 const pureSources = files
-  .filter((file) => !(file in PROGRAMS))
+  .filter((file) => !(file in PROGRAMS) && !SERVICES.some((one) => file === `${one}/src/index.ts`))
   .filter((file) =>
     pureDirectories.some(
       (directory) =>

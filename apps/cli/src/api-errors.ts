@@ -1,5 +1,5 @@
 /** Explains failed calls of the Kubernetes API, and distinguishes an outage from errors that waiting does not fix. */
-import { KubeError } from "@cluster-os/kube/error";
+import { isOutage, KubeError } from "@cluster-os/kube/error";
 import { describeError } from "@cluster-os/std";
 import { CommandError } from "./command.ts";
 
@@ -8,17 +8,6 @@ export class ApiOutageError extends CommandError {}
 
 /** A host's kubeconfig, or a file that it refers to, cannot be used. */
 export class KubeconfigError extends CommandError {}
-
-/** The API reports these with status 500, like permanent errors such as that of a broken admission webhook. */
-const TEMPORARY_ERROR =
-  /etcdserver: (leader changed|no leader|request timed out|too many requests)|shutting down|context deadline exceeded/;
-
-export function isOutage({ status, reason, serverMessage = "", cause }: KubeError): boolean {
-  if (status === 500) return reason === "ServerTimeout" || TEMPORARY_ERROR.test(serverMessage);
-  if (status !== undefined) return status === 429 || status > 500;
-  // These are the codes with which Node rejects a server's certificate.
-  return !/CERT|SIGNATURE/.test((cause as NodeJS.ErrnoException | undefined)?.code ?? "");
-}
 
 /** Turns the failure of an API call into "cannot WHAT: REASON". With `program`, it adds a hint. Other errors pass unchanged. */
 export function explainFailure(error: unknown, what: string, program?: string): unknown {

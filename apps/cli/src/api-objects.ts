@@ -75,7 +75,4 @@ export function annotating(name: string, key: string, value: string | null): Api
   };
 }
 
-/** Returns the result of a write, or undefined if another writer was faster or an attempt without a response was applied. */
-export function unlessConflict<T>(write: Promise<T>): Promise<T | undefined> {
-  return write.catch(when(({ isConflict }) => isConflict, undefined));
-}
+export { unlessConflict } from "@cluster-os/kube/error";

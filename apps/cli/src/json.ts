@@ -1,10 +1,1 @@
-import type { z } from "zod";
-
-/** Undefined if the text is absent, is not JSON or does not match the schema. */
-export function parseJson<T>(schema: z.ZodType<T>, text: string | undefined): T | undefined {
-  try {
-    return schema.parse(JSON.parse(text ?? ""));
-  } catch {
-    return undefined;
-  }
-}
+export { parseJson } from "@cluster-os/std";

@@ -1,5 +1,6 @@
+import { takeBackupSnapshot, type SnapshotProgram } from "@cluster-os/backup";
 import { expect } from "chai";
-import { snapshot, takeBackupSnapshot, type SnapshotProgram } from "../src/backup/snapshot.ts";
+import { snapshot } from "../src/backup/snapshot.ts";
 import type { Context } from "../src/command.ts";
 
 const DAILY = "daily-2026-01-01T000000Z";

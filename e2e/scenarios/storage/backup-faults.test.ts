@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { execa } from "execa";
 
 const REPOSITORY = join(import.meta.dirname, "../../..");
-const SUITES = join(REPOSITORY, "apps/cli/test/backup");
+const SUITES = join(REPOSITORY, "libs/backup/test/sandbox");
 
 // It needs no lab, but is too slow for a unit test.
 describe("backup targets", () => {

@@ -1,13 +1,11 @@
+import { formatDisk, parseSettings, setUp, type BackupSecret, type SetupResult } from "@cluster-os/backup";
 import { quantity } from "@cluster-os/std";
 import { parseWords } from "../arguments.ts";
 import { CommandError, UsageError, type Context } from "../command.ts";
 import { readSecret } from "../commands/alerts/read-secret.ts";
 import { Server } from "../commands/kubeconfig/server.ts";
 import { printer } from "../output/printer.ts";
-import { formatDisk } from "./format-disk.ts";
 import { readText } from "./read-text.ts";
-import { parseSettings, setUp, type SetupResult } from "./setup.ts";
-import type { BackupSecret } from "./store.ts";
 import { scheduleText } from "./views.ts";
 
 const TEXT = { type: "string" } as const;

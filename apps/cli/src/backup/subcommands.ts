@@ -1,4 +1,5 @@
 import { backupRecordFor, NO_BACKUPS, runningBackup } from "@cluster-os/api";
+import { openRepository, readRecord, readStored, requireSettings, takeSshErrors } from "@cluster-os/backup";
 import { delay } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { parseWords } from "../arguments.ts";
@@ -6,9 +7,6 @@ import { CommandError, UsageError, type Context } from "../command.ts";
 import { Server } from "../commands/kubeconfig/server.ts";
 import { printer } from "../output/printer.ts";
 import { openProgress } from "../output/progress.ts";
-import { openRepository } from "./repository.ts";
-import { takeSshErrors } from "./restic.ts";
-import { readRecord, readStored, requireSettings } from "./store.ts";
 import { renderBackups, renderBackupStatus, statusOf } from "./views.ts";
 
 const OUTPUT = { output: { type: "string", short: "o" } } as const;

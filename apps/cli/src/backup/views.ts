@@ -8,8 +8,8 @@ import {
   type BackupRecord,
   type BackupSettings,
 } from "@cluster-os/api";
+import type { ListedBackup } from "@cluster-os/backup";
 import { renderTable } from "../output/table.ts";
-import type { ListedBackup } from "./repository.ts";
 
 export interface BackupStatus
   extends BackupSettings, Pick<BackupRecord, "running" | "lastSuccess" | "lastCheck" | "warnings"> {

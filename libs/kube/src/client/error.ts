@@ -79,3 +79,20 @@ export function when<T>(isExpected: (error: KubeError) => boolean, value: T): (e
     throw error;
   };
 }
+
+/** Returns the result of a write, or undefined if another writer was faster or an attempt without a response was applied. */
+export function unlessConflict<T>(write: Promise<T>): Promise<T | undefined> {
+  return write.catch(when(({ isConflict }) => isConflict, undefined));
+}
+
+/** The API reports these with status 500, like permanent errors such as that of a broken admission webhook. */
+const TEMPORARY_ERROR =
+  /etcdserver: (leader changed|no leader|request timed out|too many requests)|shutting down|context deadline exceeded/;
+
+/** Whether waiting can fix the error. */
+export function isOutage({ status, reason, serverMessage = "", cause }: KubeError): boolean {
+  if (status === 500) return reason === "ServerTimeout" || TEMPORARY_ERROR.test(serverMessage);
+  if (status !== undefined) return status === 429 || status > 500;
+  // These are the codes with which Node rejects a server's certificate.
+  return !/CERT|SIGNATURE/.test((cause as NodeJS.ErrnoException | undefined)?.code ?? "");
+}

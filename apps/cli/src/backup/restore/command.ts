@@ -1,15 +1,19 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { IMAGE_STAGING_DIRECTORY, STORAGE_MOUNT_POINT } from "@cluster-os/api";
+import {
+  BACKUP_LAYOUT,
+  openRepository,
+  restoreCluster,
+  restorePath,
+  sharedPathOf,
+  type Choice,
+  type Session,
+} from "@cluster-os/backup";
 import { parseWords } from "../../arguments.ts";
 import { CommandError, UsageError, type Context } from "../../command.ts";
 import { Server } from "../../commands/kubeconfig/server.ts";
 import { openProgress } from "../../output/progress.ts";
-import { BACKUP_LAYOUT, openRepository } from "../repository.ts";
-import type { Choice } from "./choose.ts";
-import { restoreCluster } from "./cluster.ts";
-import { restorePath, sharedPathOf } from "./path.ts";
-import type { Session } from "./session.ts";
 
 const OPTIONS = {
   to: { type: "string" },

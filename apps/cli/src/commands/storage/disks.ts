@@ -2,9 +2,18 @@ import { randomUUID } from "node:crypto";
 import { realpath, stat } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { AddedDisk } from "@cluster-os/api";
-import { describeDisk, formatSize, listDisks, resetDisk, run, tryRun, type Disk } from "@cluster-os/disks";
+import {
+  describeDisk,
+  examine,
+  formatSize,
+  listDisks,
+  resetDisk,
+  run,
+  tryRun,
+  type Disk,
+  type Examination,
+} from "@cluster-os/disks";
 import { CommandError } from "../../command.ts";
-import { examine, type Examination } from "./examine.ts";
 import {
   awaitAgent,
   confirmErase,

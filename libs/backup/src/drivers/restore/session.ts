@@ -1,0 +1,38 @@
+import { execa } from "execa";
+import type { Api } from "../store.ts";
+
+/** Runs restic on the repository, and passes each line of its output to `onLine`. Rejects if it fails. */
+export type Restic = (args: readonly string[], onLine: (line: string) => void) => Promise<unknown>;
+
+/** What a restore uses of the server on which it runs. */
+export interface Session {
+  readonly restic: Restic;
+  /** Where a backup holds the shared file system and the cluster's state. */
+  readonly layout: { readonly files: string; readonly state: string };
+  /** The mount point of the shared file system. */
+  readonly root: string;
+  readonly imageStaging: string;
+  readonly libexec: string;
+  /** Calls the API, and repeats the call during an outage. */
+  readonly call: Api["call"];
+  readonly retryMs: number;
+  readonly progress: {
+    /** Reports a completed step. */
+    step(what: string): void;
+    /** Replaces the live status lines. */
+    statusLines(lines: readonly string[]): void;
+    end(): void;
+  };
+  /** Shows the plan. Throws unless the restore may proceed. */
+  readonly approve: (plan: readonly string[], overwrites: boolean) => Promise<void>;
+}
+
+/** Runs a program and returns its output. `what` completes "cannot ..." in the error. */
+export async function runTool(what: string, file: string, args: readonly string[]): Promise<string> {
+  const { failed, stdout, stderr, shortMessage } = await execa(file, args, {
+    reject: false,
+    stdin: "ignore",
+  });
+  if (failed) throw new Error(`cannot ${what}: ${stderr ? stderr.slice(-1000) : shortMessage}`);
+  return stdout;
+}

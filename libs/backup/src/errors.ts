@@ -1,0 +1,92 @@
+import { BACKUP_REASON_TEXTS, type BackupReason } from "@cluster-os/api";
+import { CommandError } from "@cluster-os/std";
+
+const REMEDIES: Readonly<Record<BackupReason, string>> = {
+  TargetMissing:
+    "connect the disk or switch the server on, and check the address; for a new or erased target, cluster-os backup setup",
+  TargetFull:
+    "free space on the target, or choose a larger one with cluster-os backup setup; earlier backups are intact",
+  AccessDenied: "check the login and its permissions on the target, and repeat cluster-os backup setup",
+  WrongPassword:
+    "cluster-os backup setup, with the password that was printed when this target was first set up",
+  Damaged:
+    "a new target, with cluster-os backup setup; or repair it as `cluster-os backup restic -- check --read-data` advises, then cluster-os backup now --check",
+  Locked: "wait for the other operation; the lock of an interrupted one expires after 30 minutes",
+  Incomplete: "repair or delete those files, then cluster-os backup now",
+  Failed: "cluster-os doctor",
+};
+
+export class BackupError extends CommandError {
+  readonly reason: BackupReason;
+
+  constructor(reason: BackupReason, detail: string, hint = REMEDIES[reason]) {
+    // The detail can quote a user's file name or a remote server.
+    const text = detail
+      .trim()
+      .replace(/\s*\n\s*/g, "; ")
+      .replace(/\p{Cc}/gu, "?");
+    const short = text.length > 900 ? `${text.slice(0, 500)} ... ${text.slice(-400)}` : text;
+    super(reason === "Failed" ? short : `${BACKUP_REASON_TEXTS[reason]}: ${short}`, { hint });
+    this.reason = reason;
+  }
+}
+
+/** The target responds, but holds no repository. */
+export class NoRepositoryError extends BackupError {
+  constructor() {
+    super("TargetMissing", "it holds no repository");
+  }
+}
+
+export function hasReason(error: unknown, ...reasons: readonly BackupReason[]): error is BackupError {
+  return error instanceof BackupError && reasons.includes(error.reason);
+}
+
+const EXIT_CODES: Readonly<Record<number, BackupReason>> = {
+  3: "Incomplete",
+  11: "Locked",
+  12: "WrongPassword",
+  // From storage-private-mount, whose errors are not about the target.
+  70: "Failed",
+};
+
+/** Only writes to the repository count: the cache or a restore can also run out of space. */
+export const TARGET_FULL =
+  /(Save\(<|unable to (save|create lock)|create (key in )?repository).*(no space left|insufficient storage|\(507\)|quota|storage ?full|free (drive|disk) threshold|cap exceeded|SSH_FX_FAILURE)/i;
+export const ACCESS_DENIED =
+  /permission denied|access denied|access key|signature we calculated|401 Unauthorized|\(40[13]\)|certificate/i;
+
+const SYMPTOMS: readonly (readonly [RegExp, BackupReason])[] = [
+  [TARGET_FULL, "TargetFull"],
+  [ACCESS_DENIED, "AccessDenied"],
+  [
+    /connection (refused|reset|closed|lost)|no route to host|unreachable|could not resolve|dial tcp|timed out|timeout|ssh command exited|unable to start the sftp/i,
+    "TargetMissing",
+  ],
+  [
+    /repository contains errors|ciphertext verification|invalid data returned|is damaged|not found in (repository|index)|restic repair/i,
+    "Damaged",
+  ],
+];
+
+export function explainRestic(exitCode: number | undefined, stderr: string): BackupError {
+  if (exitCode === 10 || stderr.includes("bucket does not exist")) return new NoRepositoryError();
+  const known = EXIT_CODES[exitCode ?? 1];
+  if (known) return new BackupError(known, stderr);
+  if (/Host key verification failed/.test(stderr))
+    return new BackupError(
+      "AccessDenied",
+      "the server's host key is not the pinned one",
+      "if the server was reinstalled: cluster-os backup setup --host-key FINGERPRINT",
+    );
+  if (/x509: /.test(stderr))
+    return new BackupError(
+      "AccessDenied",
+      stderr,
+      "for a private certificate: cluster-os backup setup with --ca-file FILE",
+    );
+  const reason = SYMPTOMS.find(([pattern]) => pattern.test(stderr))?.[1];
+  return reason
+    ? new BackupError(reason, stderr)
+    : new BackupError("Failed", `restic failed: ${stderr.trim() || "it was killed"}`);
+}
