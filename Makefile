@@ -1,7 +1,7 @@
 # Each target runs one command. The logic belongs in the script that it calls.
 SHELL := /bin/bash
-# Node 24 and all tools come with the workspace (npm ci).
-export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
+# Node 24 and all tools come with the workspace (npm ci). After a plain "su", PATH lacks the sbin directories.
+export PATH := $(CURDIR)/node_modules/.bin:$(PATH):/usr/sbin:/sbin
 
 NODES ?= 3
 # Can be set only on the command line.
@@ -48,7 +48,7 @@ help-all: ## Show every target, by group
 
 ##@ Set up this host
 
-deps: debian-packages node_modules go ## Install missing dependencies: Debian packages and npm (as root), the workspace's tools, Go
+deps: check-host debian-packages node_modules go ## Install missing dependencies: Debian packages and npm (as root), the workspace's tools, Go
 
 verify-prereqs: ## Check that this host can build and test Cluster-OS
 	@tools/prereqs/verify.sh
@@ -67,7 +67,7 @@ node-image: node ## Build the container image of a node, for docker and podman (
 image: node ## Build a node's disk images: dist/cluster-os-node.qcow2, .raw and .raw.gz (as root)
 	@tools/disk-image/build.sh image
 
-usb: check-config node ## Build the installer stick and ISO in dist/, with CONFIG=<file> as their cluster-os.yaml (as root)
+usb: check-host check-config node ## Build the installer stick and ISO in dist/, with CONFIG=<file> as their cluster-os.yaml (as root)
 	@tools/disk-image/build.sh usb "$$CONFIG"
 
 release: node_modules ## Collect packages, images, installer, upgrade bundle (DEBIAN=1: with Debian updates), checksums and SBOM; SIGNING_KEY=<file> signs them
@@ -261,6 +261,11 @@ bench-stick: deps ## Build the stick, and measure an emulated PC from power-on t
 
 bench-netboot: usb ## Compare an installation over the network with one from the stick, on an emulated PC (as root)
 	node --conditions=@cluster-os/source bench/src/netboot.ts
+
+# Reports an unsuitable host before anything is installed or compiled.
+.PHONY: check-host
+check-host:
+	@NODES="$(NODES)" FEATURES="$(FEATURES)" tools/prereqs/preflight.sh $(MAKECMDGOALS)
 
 # Reports a mistake in CONFIG before the long builds start.
 check-config: node_modules

@@ -29,6 +29,8 @@ jobs:
         - /tmp
         - /var/tmp
         - /var/lib/cluster-os-lab
+        # The lab loads br_netfilter.
+        - /lib/modules:/lib/modules:ro
         - /usr/local/lib/android:/unused/android
         - /usr/local/.ghcup:/unused/ghcup
         - /usr/share/dotnet:/unused/dotnet

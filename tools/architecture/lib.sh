@@ -7,6 +7,9 @@
 # shellcheck shell=bash disable=SC2034
 architecture_directory=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 
+# Every build script sources this file. After a plain "su", PATH lacks chroot, mkfs and the programs that dpkg calls.
+[[ :$PATH: == *:/usr/sbin:* ]] || export PATH=$PATH:/usr/sbin:/sbin
+
 select_architecture() {
   local known=()
   while read -r arch arch_triplet arch_uname arch_node arch_go _; do

@@ -11,6 +11,8 @@ packages=(
   python3-venv                                           # the Python checks and the environment builder's libraries
   bubblewrap bzip2                                       # the environment builder and its tests
   mmdebstrap zstd dpkg-dev                               # the lab's Debian tree, our packages
+  debian-archive-keyring                                 # verifying that tree's packages
+  shellcheck                                             # checking the shell scripts
   systemd-container iproute2 nftables conntrack          # lab machines and their network
   procps kmod                                            # pgrep, sysctl and modprobe, which a minimal Debian lacks
   dnsmasq-base curl openssh-client                       # the lab's router and laptop

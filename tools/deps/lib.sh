@@ -49,7 +49,10 @@ install_packages() {
   step "$name" "$title" apt_install "${missing[@]}"
 }
 
+# Without --no-remove, apt would resolve a conflict by uninstalling the host's own software.
 apt_install() {
   export DEBIAN_FRONTEND=noninteractive
-  apt-get update && apt-get install --yes --no-install-recommends -o DPkg::Lock::Timeout=300 "$@"
+  apt-get update && apt-get install --yes --no-remove --no-install-recommends -o DPkg::Lock::Timeout=300 "$@" && return
+  echo "No package was removed. Fix what apt reports above, or install these yourself: apt-get install $*"
+  return 1
 }

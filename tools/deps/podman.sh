@@ -3,4 +3,7 @@
 set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/lib.sh"
 
-install_packages podman "Installing Podman" podman runc iptables
+packages=(podman iptables)
+# Docker's containerd.io has its own runc, and conflicts with Debian's package.
+command -v runc >/dev/null || packages+=(runc)
+install_packages podman "Installing Podman" "${packages[@]}"

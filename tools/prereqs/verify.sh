@@ -2,29 +2,14 @@
 # verify.sh [PURPOSE...]: lists what this host has and lacks for each purpose: build, lab, images, release and packer. It
 # changes nothing and needs no root. The exit status is 1 if something is missing. packer counts only if it is named.
 set -euo pipefail
-. "$(dirname "$(readlink -f "$0")")/../deps/lib.sh"
-PATH="$PWD/node_modules/.bin:$PATH:/usr/sbin:/sbin"
+. "$(dirname "$(readlink -f "$0")")/lib.sh"
+. tools/prereqs/host.sh
+PATH="$PWD/node_modules/.bin:$PATH"
 
 INSTALL="run as root: make install-prereqs"
-cache="${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}"
-missing=0 optional=false
-
-present() { printf '  ok        %s\n' "$1"; }
-note() { printf '  note      %s\n' "$1"; }
-
-# absent WHAT REMEDY
-absent() {
-  if $optional; then printf '  optional  %s: %s\n' "$1" "$2" && return; fi
-  printf '  MISSING   %s: %s\n' "$1" "$2"
-  missing=$((missing + 1))
-}
-
-# check WHAT REMEDY COMMAND...
-check() { if "${@:3}" >/dev/null 2>&1; then present "$1"; else absent "$1" "$2"; fi; }
 
 programs() { for program in "$@"; do check "$program" "$INSTALL" command -v "$program"; done; }
 at_least() { [ -n "$2" ] && printf '%s\n' "$1" "$2" | sort --version-sort --check=quiet; }
-has_overlay() { grep -qw overlay /proc/filesystems || modinfo overlay; }
 needs_root() { if [ "$(id -u)" != 0 ]; then note "$1 must be run as root"; fi; }
 
 debian_packages() {
@@ -43,20 +28,9 @@ go_version() {
   sed -n '1s/^go//p' "$(dirname "$(readlink -f "$go")")/../VERSION" 2>/dev/null || true
 }
 
-# free_space GB: a note only, because a warm cache needs much less.
-free_space() {
-  local directory=$cache free
-  until [ -e "$directory" ]; do directory=$(dirname "$directory"); done
-  free=$(df --block-size=1G --output=avail "$directory" | tail -n 1 | tr -d ' ')
-  if [ "$free" -ge "$1" ]; then present "$free GB free for $cache"; else
-    note "only $free GB free for $cache: keep $1 GB free, or set CLUSTER_OS_CACHE"
-  fi
-}
-
 verify_build() {
   echo "Building and testing (make node, make test)"
-  check "Linux on x86-64" "use such a host or VM" test "$(uname -sm)" = "Linux x86_64"
-  check "apt" "use Debian 12 or 13" command -v apt-get
+  check_system
   debian_packages
   check "the workspace's npm packages and Node" "$INSTALL" \
     test -x node_modules/.bin/node -a -f node_modules/.package-lock.json -a ! package-lock.json -nt node_modules/.package-lock.json
@@ -69,18 +43,17 @@ verify_build() {
 verify_lab() {
   echo "A cluster on this host (make cluster, make test-cluster)"
   programs systemd-nspawn
-  check "network, mount and PID namespaces" "use a kernel that has them" ls /proc/self/ns/{net,mnt,pid}
-  check "the overlay file system" "use a kernel that has it" has_overlay
-  check "/dev/net/tun" "run as root: modprobe tun; in a container, pass the device in" test -c /dev/net/tun
+  check_kernel
+  check_capacity 3 all
   needs_root "make cluster"
 }
 
 verify_images() {
   echo "Images and emulated machines (make image, make usb, make test-vm)"
   programs mmdebstrap unshare flock
-  check "Debian's archive keys" "run as root: apt-get install debian-archive-keyring" test -r /usr/share/keyrings/debian-archive-keyring.gpg
-  check "the overlay file system" "use a kernel that has it" has_overlay
-  free_space 30
+  check "Debian's archive keys" "$INSTALL" test -r /usr/share/keyrings/debian-archive-keyring.gpg
+  check_overlay
+  note_image_space
   note "the first build downloads QEMU 10 into the cache; KVM is not needed"
   needs_root "make image"
 }
@@ -107,5 +80,5 @@ for purpose in "${purposes[@]}"; do
   "verify_$purpose"
   echo
 done
-if [ "$missing" != 0 ]; then echo "Missing prerequisites: $missing." && exit 1; fi
+if [ "$problems" != 0 ]; then echo "Missing prerequisites: $problems." && exit 1; fi
 echo "Nothing that is needed is missing."
