@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../deps/lib.sh"
+. tools/root-tree/lib.sh
 
 templates=(debian gpu ubuntu)
 cache="${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}"
@@ -55,14 +56,6 @@ prepare() {
 }
 
 checksum_of() { echo "sha256:$(sha256sum <"$1" | cut -d ' ' -f 1)"; }
-
-# The Debian archive that this host uses.
-debian_mirror() {
-  # shellcheck disable=SC2016
-  local mirror=${CLUSTER_OS_DEBIAN_MIRROR:-$(apt-get indextargets --format '$(LABEL) $(REPO_URI)' 'Created-By: Packages' |
-    awk '$1 == "Debian" && !found { print $2; found = 1 }')}
-  echo "${mirror:-http://deb.debian.org/debian}"
-}
 
 # in_new_chroot SUITE PACKAGES COMMAND: runs the shell command in a new Debian tree with PACKAGES (separated by commas) and a
 # copy of $work at /build. The tree is discarded.

@@ -15,16 +15,22 @@ hash_paths() (
 # lines FILE...: prints the entries of lists, sorted and without comments.
 lines() { sed -e '/^#/d' -e '/^$/d' "$@" | LC_ALL=C sort -u; }
 
-# Prints apt sources for Debian 13 on the mirrors that this host uses.
-debian_sources() {
-  local targets mirror security
+# host_mirror LABEL DEFAULT: prints the mirror that this host uses for the archive with that label. Only HTTP and HTTPS count,
+# because an address such as mirror+file: or cdrom: does not work in a chroot.
+host_mirror() {
   # shellcheck disable=SC2016
-  targets=$(apt-get indextargets --format '$(LABEL) $(REPO_URI)' 'Created-By: Packages')
-  mirror=${CLUSTER_OS_DEBIAN_MIRROR:-$(awk '$1 == "Debian" { print $2; exit }' <<<"$targets")}
-  security=$(awk '$1 == "Debian-Security" { print $2; exit }' <<<"$targets")
-  printf 'deb %s %s main non-free-firmware\n' \
-    "${mirror:=http://deb.debian.org/debian}" trixie "$mirror" trixie-updates \
-    "${security:-http://deb.debian.org/debian-security}" trixie-security
+  apt-get indextargets --format '$(LABEL)|$(REPO_URI)' 'Created-By: Packages' |
+    awk -F '|' -v label="$1" -v mirror="$2" '$1 == label && $2 ~ /^https?:/ && !found++ { mirror = $2 } END { print mirror }'
+}
+
+debian_mirror() { echo "${CLUSTER_OS_DEBIAN_MIRROR:-$(host_mirror Debian http://deb.debian.org/debian)}"; }
+
+# Prints apt sources for Debian 13.
+debian_sources() {
+  local mirror
+  mirror=$(debian_mirror)
+  printf 'deb %s %s main non-free-firmware\n' "$mirror" trixie "$mirror" trixie-updates \
+    "$(host_mirror Debian-Security http://deb.debian.org/debian-security)" trixie-security
 }
 
 # prepare_chroot TREE: mounts what apt and package scripts need in TREE, and copies infra to its /run/build/infra.

@@ -3,6 +3,7 @@
 # directory OUT. Needs root and the network. The mirror is whatever this system's apt uses for the Debian archive, or
 # $CLUSTER_OS_DEBIAN_MIRROR; it is not recorded in the tree.
 set -euo pipefail
+. "$(dirname "$(readlink -f "$0")")/lib.sh"
 arch=$1 suite=$2 packages=$3 out=$4
 
 fail() {
@@ -10,20 +11,9 @@ fail() {
   exit 1
 }
 
-# apt reads its own sources in all their formats, and reports the label of each archive.
-find_mirror() {
-  if [ -n "${CLUSTER_OS_DEBIAN_MIRROR:-}" ]; then
-    echo "$CLUSTER_OS_DEBIAN_MIRROR"
-    return
-  fi
-  apt-get indextargets --format '$(LABEL) $(COMPONENT) $(REPO_URI)' 'Created-By: Packages' |
-    awk '$1 == "Debian" && $2 == "main" { print $3; exit }'
-}
-
 [ "$(id -u)" = 0 ] || fail "needs root, to create files with their owners and modes"
 command -v mmdebstrap >/dev/null || fail "needs mmdebstrap; install the package of that name"
-mirror=$(find_mirror)
-[ -n "$mirror" ] || fail "found no Debian archive in apt's sources; run apt-get update, or set CLUSTER_OS_DEBIAN_MIRROR to a mirror's URL"
+mirror=$(debian_mirror)
 
 # _apt may not read the caches of root's home. With its own mount namespace, a killed mmdebstrap leaves no mount behind.
 exec nice unshare --mount --propagation slave mmdebstrap \
