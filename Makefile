@@ -8,6 +8,7 @@ NODES ?= 3
 FEATURES =
 FILES =
 BRIDGE =
+DRIVER =
 MINUTES ?= 30
 # Can be set only on the command line, because CONFIG is a common name in the environment.
 CONFIG =
@@ -93,11 +94,11 @@ clean: ## Remove build and test output (caches in ~/.cache/cluster-os stay)
 
 ##@ Run a lab
 
-# With feature packages and less than one core per machine, the default timeouts are too short.
-SLOW_NODES = $(shell [ "$(FEATURES)" = none ] || [ "$$(nproc)" -ge $(NODES) ] || echo "--config-line 'timeoutScale: 3'")
+# With feature packages and less than one core per machine, the default timeouts are too short. A driver may need still longer ones.
+SLOW_NODES = $(shell [ "$(FEATURES)" = none ] || [ "$$(nproc)" -ge $(NODES) ] || echo CLUSTER_OS_LAB_TIMEOUT_SCALE=3)
 
-cluster: node ## Boot NODES machines (default 3) on this host as a cluster with FEATURES (default all), then run an MPI job
-	cluster-os up --nodes $(NODES) $(addprefix --features ,$(FEATURES)) $(addprefix --storage-sizes ,$(STORAGE_SIZES)) $(addprefix --bridge ,$(BRIDGE)) $(SLOW_NODES) --mpi
+cluster: node ## Boot NODES machines (default 3) on this host as a cluster with FEATURES (default all) and DRIVER (nspawn, uml or qemu), then run an MPI job
+	$(SLOW_NODES) cluster-os up --nodes $(NODES) $(addprefix --driver ,$(DRIVER)) $(addprefix --features ,$(FEATURES)) $(addprefix --storage-sizes ,$(STORAGE_SIZES)) $(addprefix --bridge ,$(BRIDGE)) --mpi
 
 lab-update: node_modules ## Put new code on that cluster: ONLY="<packages, or apps such as storage-agent>" (default: its packages)
 	node --conditions=@cluster-os/source e2e/update-lab.ts $(ONLY)

@@ -17,17 +17,16 @@ mapfile -t packages < <(lines "${lists[@]}")
 
 cp --recursive "$recipe"/root/* /
 for unit in $(lines "$recipe/masked-units"); do ln -sf /dev/null "/etc/systemd/system/$unit"; done
+# cluster-os-image needs a boot loader and a screen, so a node gets only its settings.
+cp --recursive "$infra/deb/cluster-os-image/root/usr/lib" /usr
 if [ "$1" = qemu ]; then
-  echo 'LABEL=cluster-os / ext4 defaults,noatime 0 1' >/etc/fstab
   # Other nodes get this unit from cluster-os-image, which needs a boot loader.
   install -m 0644 "$infra/systemd/cluster-os-emulated.service" /usr/lib/systemd/system
-  systemctl enable cluster-os-emulated.service
+  systemctl enable cluster-os-emulated.service lab-uml.service
   exit 0
 fi
 
-# cluster-os-image needs a boot loader and a screen, so a node gets only its settings.
 cp --recursive "$infra/deb/cluster-os-image/root/etc" /
-cp --recursive "$infra/deb/cluster-os-image/root/usr/lib" /usr
 # The lab writes the config file itself.
 touch /etc/cloud/cloud-init.disabled
 # Kernel settings outside the network namespace belong to the host.

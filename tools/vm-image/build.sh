@@ -20,7 +20,8 @@ if [ "${1:-}" = --path ]; then path_only=yes && shift; fi
 case "$*" in
   machine | slurm-machine)
     name=machine build=build_machine
-    key=$(lab_tree_key "$("$root_tree/build.sh" --base-path)" infra/qemu/{masked-units,packages,root} infra/systemd/cluster-os-emulated.service)
+    key=$(lab_tree_key "$("$root_tree/build.sh" --base-path)" infra/qemu/{masked-units,packages,root} \
+      infra/systemd/cluster-os-emulated.service infra/deb/cluster-os-image/root/usr/lib)
     ;;
   tools | arm64-pc)
     name=$1 build=build_tools

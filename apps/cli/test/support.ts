@@ -1,3 +1,4 @@
+import { DRIVERS, type DriverName } from "@cluster-os/lab";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable, type Duplex } from "node:stream";
@@ -241,6 +242,7 @@ export const JOIN_KEYS: JoinKeyList = [
 export class FakeLab implements LabControl {
   isPossible = true;
   readonly defaultDriver = "nspawn";
+  readonly timeoutScale = (driver: DriverName) => DRIVERS[driver].timeoutScale({});
   present: readonly FakeMachine[];
   readonly booted: LabUpOptions[] = [];
 

@@ -24,7 +24,7 @@ export async function bootKubeadm(
 ): Promise<{ readonly subject: Subject; readonly upS: number }> {
   const lab = new Lab({ name });
   const artifacts = await findArtifacts(join(import.meta.dirname, "../../.."), process.env);
-  if (artifacts.driver !== "nspawn") throw new Error("the kubeadm benchmark needs nspawn machines");
+
   const debs = artifacts.debs.filter((path) => path.includes(PACKAGE));
   let startedAt: number | undefined;
   const machines = await lab.up({

@@ -49,8 +49,6 @@ export async function measureNative(
 async function boot(lab: Lab, sharedDirectory: string): Promise<readonly Machine[]> {
   await lab.down();
   const artifacts = await findArtifacts(join(import.meta.dirname, "../../.."), process.env);
-  if (artifacts.driver !== "nspawn")
-    throw new Error("the native benchmark needs nspawn machines, which can share a directory");
   const machines = await lab.up({
     ...artifacts,
     debs: [],

@@ -1,12 +1,22 @@
-import { readFile, rm, writeFile } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import { findPanic, quoteForShell, runTool, startDaemon, toolCommand } from "@cluster-os/lab";
+import {
+  findPanic,
+  isQemuRunning,
+  machineSizeFrom,
+  qmp,
+  quoteForShell,
+  runShellBySsh,
+  runTool,
+  startQemu,
+  STICK_DEVICE,
+  UEFI,
+  type Firmware,
+  type Media,
+} from "@cluster-os/lab";
 import { readFileIfExists, waitFor } from "@cluster-os/std/drivers";
-import { execa } from "execa";
-import { qemuCommand, STICK_DEVICE, UEFI, type Firmware, type Media } from "./hardware.ts";
 import { keysFor } from "./keyboard.ts";
-import { qmp } from "./qmp.ts";
 import type { Site } from "./site.ts";
 
 const MINUTE_MS = 60_000;
@@ -21,10 +31,10 @@ export class Pc {
   readonly #site: Site;
   readonly #port: number;
   readonly #firmware: Firmware;
-  readonly #memoryMib: number | undefined;
+  readonly #memoryMib: number;
 
   /** CLUSTER_OS_VM_MEMORY overrides `memoryMib`. */
-  constructor(site: Site, name: string, port: number, firmware: Firmware, memoryMib?: number) {
+  constructor(site: Site, name: string, port: number, firmware: Firmware, memoryMib = 4096) {
     this.name = name;
     this.#site = site;
     this.#port = port;
@@ -49,29 +59,18 @@ export class Pc {
   }
 
   async powerOn(media: Media = {}): Promise<void> {
-    const port = this.#site.lan.port(this.#port);
-    const command = qemuCommand(
-      {
-        ...media,
-        name: this.name,
-        port,
-        disk: this.disk,
-        firmware: this.#firmware,
-        variables: this.#file("variables.fd"),
-        serialLog: this.#log("serial.log"),
-        qmpSocket: this.#file("qmp.sock"),
-      },
-      { CLUSTER_OS_VM_MEMORY: this.#memoryMib?.toString(), ...process.env },
-    );
-    const log = this.#log("qemu.log");
-    const emulator = await this.#site.emulatorOf(this.#firmware);
-    const qemu = await startDaemon([...port.enter, ...toolCommand(emulator, command)], { log });
-    await waitFor(async () => qemu.exitCode !== null || (await this.isOn()), {
-      what: `QEMU of ${this.name}`,
-      timeoutMs: 2 * MINUTE_MS,
-      everyMs: 200,
-    });
-    if (qemu.exitCode !== null) throw new Error(`QEMU did not start: ${await readFile(log, "utf8")}`);
+    const hardware = {
+      ...media,
+      name: this.name,
+      size: machineSizeFrom(process.env, { memoryMib: this.#memoryMib }),
+      port: this.#site.lan.port(this.#port),
+      disk: this.disk,
+      firmware: this.#firmware,
+      variables: this.#file("variables.fd"),
+      serialLog: this.#log("serial.log"),
+      qmpSocket: this.#file("qmp.sock"),
+    };
+    await startQemu(hardware, await this.#site.emulatorOf(this.#firmware), this.#log("qemu.log"));
   }
 
   /** Cuts the power. The disk image keeps everything that the PC has written. */
@@ -85,10 +84,7 @@ export class Pc {
   }
 
   isOn(): Promise<boolean> {
-    return this.#qmp("query-status").then(
-      () => true,
-      () => false,
-    );
+    return isQemuRunning(this.#file("qmp.sock"));
   }
 
   /** Pulls out the stick, if it is in. */
@@ -189,19 +185,24 @@ export class Pc {
 
   /** Runs a command as root, by SSH from the LAN's laptop, and returns its output. Throws if it fails. */
   async run(...argv: readonly string[]): Promise<string> {
-    const address = await this.address();
-    const options = [
-      ...["BatchMode=yes", "LogLevel=ERROR", "StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null"],
-      // A login takes an emulated PC several seconds, so all commands share one connection.
-      ...["ControlMaster=auto", `ControlPath=${this.#file("ssh.sock")}`, "ControlPersist=1h"],
-      ...["KexAlgorithms=curve25519-sha256", "ConnectTimeout=120", "ServerAliveInterval=60"],
-    ];
-    const [program = "", ...args] = [
-      ...[...this.#site.lan.laptop, "ssh", "-F", "/dev/null", "-i", this.#site.sshKey],
-      ...options.flatMap((option) => ["-o", option]),
-      ...[`root@${address}`, quoteForShell(argv)],
-    ];
-    return (await execa(program, args, { stdin: "ignore", timeout: 15 * MINUTE_MS })).stdout.trim();
+    const { lan, sshKey: key } = this.#site;
+    const target = {
+      name: this.name,
+      enter: lan.laptop,
+      host: await this.address(),
+      port: 22,
+      key,
+      control: this.#file("ssh.sock"),
+    };
+    const result = await runShellBySsh(target, quoteForShell(argv), {
+      signal: AbortSignal.timeout(15 * MINUTE_MS),
+    });
+    const { exitCode, stdout, stderr } = result;
+    if (exitCode === 0) return stdout.trim();
+    throw Object.assign(
+      new Error(`"${argv.join(" ")}" on ${this.name} failed with exit code ${exitCode}: ${stderr}${stdout}`),
+      result,
+    );
   }
 
   /** Saves the journal next to the serial log, or the reason why it cannot be read. */

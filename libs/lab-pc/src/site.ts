@@ -2,16 +2,17 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
+  createSshKey,
   IsolatedLan,
   LabLan,
   labOptionsFrom,
   runTool,
   toolCommand,
   TOOLS_SCRIPT,
+  type Firmware,
   type Tools,
 } from "@cluster-os/lab";
 import { execa } from "execa";
-import type { Firmware } from "./hardware.ts";
 
 const REPOSITORY = join(import.meta.dirname, "../../..");
 
@@ -59,7 +60,7 @@ export class Site {
   /** Creates the key with which the laptop logs in. An earlier key is lost. */
   async newSshKey(): Promise<void> {
     await rm(this.sshKey, { force: true });
-    await execa("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "test", "-f", this.sshKey]);
+    await createSshKey(this.sshKey);
   }
 
   /** Creates only the directory and the tools, which is enough to read images. */

@@ -1,5 +1,6 @@
 import { LabError } from "./lab-error.ts";
 import type { DriverName } from "./state.ts";
+import { DRIVERS } from "./table/index.ts";
 
 /** The other features that a feature's package depends on. */
 const REQUIRED: Readonly<Record<string, readonly string[]>> = {
@@ -7,23 +8,18 @@ const REQUIRED: Readonly<Record<string, readonly string[]>> = {
   environments: ["storage"],
 };
 
-/** Returns the features that `choice` selects: "all", "none", or comma-separated names. Default: all that the driver supports. */
+/** Returns the features that `choice` selects: "all", "none", or comma-separated names. The default depends on the driver. */
 export function chooseFeatures(
   choice: string | undefined,
   known: readonly string[],
   driver: DriverName,
 ): readonly string[] {
-  if (choice === "none" || (choice === undefined && driver === "qemu")) return [];
+  if ((choice ?? DRIVERS[driver].defaultFeatures) === "none") return [];
   const names = choice === undefined || choice === "all" ? known : choice.split(",");
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) {
     throw new LabError(`unknown feature ${JSON.stringify(unknown)}`, {
       hint: `use all, none, or any of: ${known.join(", ")}`,
-    });
-  }
-  if (driver === "qemu") {
-    throw new LabError("the lab's virtual machines do not support feature packages", {
-      hint: "use --driver nspawn, or boot the disk image from: make image",
     });
   }
   const wanted = names.flatMap((name) => [name, ...(REQUIRED[name] ?? [])]);

@@ -6,7 +6,7 @@ import {
   changeFabric,
   createTap,
   listNamespaces,
-  NAMESPACES,
+  enterNamespace,
   readFabric,
   unmountNamespaceDirectory,
 } from "./drivers/ip.ts";
@@ -15,16 +15,9 @@ import { LabStore } from "./drivers/store.ts";
 import { planFabric } from "./fabric.ts";
 import { DEFAULT_LAN, LAN, type LanSite } from "./lan.ts";
 import { labNames, type LabNames } from "./names.ts";
+import type { LanPort } from "./qemu-hardware.ts";
 import { nicAddress, TAP } from "./qemu.ts";
 import { Router } from "./router.ts";
-
-/** Where an emulator connects to the LAN. */
-export interface LanPort {
-  /** A command prefix that enters the port's network namespace. */
-  readonly enter: readonly string[];
-  readonly tap: string;
-  readonly mac: string;
-}
 
 /** A lab's LAN without its machines: a switch, the router and the laptop, with no uplink. It outlives this process. */
 export class IsolatedLan {
@@ -62,7 +55,7 @@ export class IsolatedLan {
 
   port(number: number): LanPort {
     const namespace = this.#names.machine(number);
-    return { enter: enter(namespace), tap: TAP, mac: nicAddress(namespace) };
+    return { enter: enterNamespace(namespace), tap: TAP, mac: nicAddress(namespace) };
   }
 
   /** Kills the processes that run at a port. */
@@ -72,7 +65,7 @@ export class IsolatedLan {
 
   /** A command prefix that enters the laptop's network namespace. */
   get laptop(): readonly string[] {
-    return enter(this.#names.laptop);
+    return enterNamespace(this.#names.laptop);
   }
 
   /** Has the router serve a copy of the host's `directory` as /`name`, in place of what was there, and returns its URL. */
@@ -96,8 +89,4 @@ export class IsolatedLan {
   #site(): LanSite {
     return { ...LAN, ...DEFAULT_LAN, names: this.#names, directory: this.#directory };
   }
-}
-
-function enter(namespace: string): readonly string[] {
-  return ["nsenter", `--net=${NAMESPACES}/${namespace}`];
 }

@@ -1,17 +1,12 @@
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { readCgroupInfo } from "./drivers/cgroup-files.ts";
 import { cleanLab } from "./drivers/clean.ts";
-import { isSameFileSystem } from "./drivers/container-images.ts";
 import { probeHost } from "./drivers/host.ts";
 import { attachHostBridge, checkHostBridge } from "./drivers/host-bridge.ts";
 import { raiseHostSettings, restoreHostSettings } from "./drivers/host-settings.ts";
-import { prepareImage } from "./drivers/image.ts";
 import { isNamespaceDirectoryMounted, listNamespaces, unmountNamespaceDirectory } from "./drivers/ip.ts";
-import { prepareRoot } from "./drivers/layers.ts";
 import { acquireLock } from "./drivers/lock.ts";
 import { NspawnDriver } from "./drivers/nspawn-driver.ts";
-import { QemuDriver } from "./drivers/qemu-driver.ts";
-import { generateSshKey } from "./drivers/ssh.ts";
 import { LabStore, readBootId } from "./drivers/store.ts";
 import { createLan } from "./drivers/lan.ts";
 import { lanOf, type LanSite } from "./lan.ts";
@@ -26,6 +21,7 @@ import { findProblems, LAN_PROGRAMS, PROGRAMS } from "./preflight.ts";
 import { ENTER_SCRIPT, LAUNCH_SCRIPT, TOOLS_SCRIPT } from "./scripts.ts";
 import type { CgroupMode, DriverName, LabState, LanSettings } from "./state.ts";
 import { renderStorageSize, STORAGE_SIZE_FILE } from "./storage-sizes.ts";
+import { DRIVERS } from "./table/index.ts";
 import { labDirectory, type LabOptions } from "./options.ts";
 
 /** The machines to boot, and the {@link Artifacts} to boot them from. */
@@ -92,7 +88,7 @@ export class Lab {
   }
 
   /**
-   * Boots the machines of a new lab. Resolves when each one's systemd has started, without waiting for its units. Throws LabError
+   * Boots the machines of a new lab. Resolves when each one accepts commands, without waiting for its units. Throws LabError
    * if the lab is already up or the host cannot run it. A failed attempt leaves only the log that the error names.
    */
   async up(options: UpOptions): Promise<readonly Machine[]> {
@@ -105,13 +101,14 @@ export class Lab {
     await using _lock = await this.#lock();
     await this.#requireNotUp();
     if (await this.#clean()) step("removed what an earlier attempt left");
-    const spec = await this.#prepare(options, cgroupMode, step);
+    const { directory } = this.#store;
+    const { spec, copiesImages } = await DRIVERS[options.driver].prepare(options, {
+      cgroupMode,
+      directory,
+      step,
+    });
     // Only now is the free space known: earlier machines are removed, and the packages are installed.
-    if (spec.driver === "nspawn") {
-      const sharesImages =
-        spec.images !== undefined && (await isSameFileSystem(spec.images, this.#store.directory));
-      await this.#checkHost(options, !sharesImages);
-    }
+    await this.#checkHost(options, copiesImages);
     await this.#store.create();
     const lab: LabState = {
       version: 2,
@@ -125,10 +122,11 @@ export class Lab {
     };
     await this.#store.writeLab(lab);
     await this.#writeScripts();
-    if (spec.driver === "qemu") await generateSshKey(this.#store, spec.tools);
     const numbers = Array.from({ length: options.nodes }, (_, index) => index + 1);
     await this.#boot(lab, numbers, options, step);
     await this.#store.writeLab({ ...lab, phase: "up" });
+    // A guest that does not boot stays, with its console log.
+    for (const number of numbers) await this.#driver(lab).waitReachable?.(number);
     return this.machines();
   }
 
@@ -138,6 +136,7 @@ export class Lab {
     const lab = await this.#requireLab();
     const number = ((await this.#store.machineNumbers()).at(-1) ?? 0) + 1;
     await this.#boot(lab, [number], { config }, () => {});
+    await this.#driver(lab).waitReachable?.(number);
     return this.machine(number);
   }
 
@@ -170,6 +169,11 @@ export class Lab {
             : `it has ${numbers.map((one) => `m${one}`).join(", ")}`,
       },
     );
+  }
+
+  /** The driver of the lab's machines, or undefined if the lab is down. */
+  async driver(): Promise<DriverName | undefined> {
+    return (await this.#store.readLab())?.make.driver;
   }
 
   /** Whether the lab is up and has a router and a laptop. */
@@ -233,12 +237,16 @@ export class Lab {
     if (lan) lanOf(lan.subnet);
     if (lan && bridge !== undefined)
       throw new LabError("a lab on a bridge of the host cannot have its own router");
-    const programs = [...PROGRAMS[driver], ...(lan ? LAN_PROGRAMS : [])];
-    const host = await probeHost(this.#store.directory, await readCgroupInfo(), programs);
+    const { needs } = DRIVERS[driver];
+    const programs = [...needs.programs, ...PROGRAMS, ...(lan ? LAN_PROGRAMS : [])];
+    const host = await probeHost(this.#store.directory, await readCgroupInfo(), programs, [
+      "overlay",
+      ...needs.modules,
+    ]);
     const memory = memoryMib === undefined ? {} : { memoryBytes: memoryMib * 2 ** 20 };
     const problems = findProblems(
       host,
-      { driver, machines: nodes, features, storageSizes, copiesImages, ...memory },
+      { needs, machines: nodes, features, storageSizes, copiesImages, ...memory },
       this.#store.directory,
     );
     if (problems.length > 0) {
@@ -248,45 +256,6 @@ export class Lab {
     }
     if (bridge !== undefined) await checkHostBridge({ name: bridge });
     return cgroupMode ?? host.cgroupMode ?? "v2";
-  }
-
-  /** Installs the packages into the machines' root layers or base disk image. */
-  async #prepare(
-    options: UpOptions,
-    cgroupMode: CgroupMode,
-    step: (what: string) => void,
-  ): Promise<LabState["make"]> {
-    const { layers, images } = await prepareRoot({
-      baseTree: options.baseTree,
-      debs: options.debs,
-      cacheDirectory: options.cacheFolder,
-      onInstall: (what) => step(`preparing to install ${what}`),
-      ...(options.driver === "qemu" ? { finish: options.finish } : { importImages: options.importImages }),
-    });
-    if (options.driver === "nspawn") {
-      step("prepared the machines' file system");
-      const { sharedFolder } = options;
-      return {
-        driver: "nspawn",
-        layers,
-        ...(images !== undefined && { images }),
-        cgroupMode,
-        ...(sharedFolder === undefined ? {} : { sharedFolder }),
-      };
-    }
-    const { tools, imageFolder: cacheDirectory, memoryMib, processors, threads, accelerator } = options;
-    const onBuild = (): void => step("installed the packages");
-    const image = await prepareImage({ tools, layers, cacheDirectory, onBuild });
-    step("prepared the machines' disk");
-    return {
-      driver: "qemu",
-      tools,
-      image,
-      memoryMib,
-      processors,
-      ...(threads !== undefined && { threads }),
-      accelerator,
-    };
   }
 
   async #writeScripts(): Promise<void> {
@@ -326,7 +295,7 @@ export class Lab {
       await raiseHostSettings();
       await Promise.all(
         numbers.map(async (number) => {
-          await driver.boot(number, lab);
+          await driver.boot(number);
           step(`started m${number}`);
         }),
       );
@@ -357,9 +326,8 @@ export class Lab {
 
   /** Selects the driver. If the lab's record is missing, none of its machines can be running, so the default is enough. */
   #driver(lab: LabState | undefined): MachineDriver {
-    return lab?.make.driver === "qemu"
-      ? new QemuDriver(this.#names, this.#store, lab.make)
-      : new NspawnDriver(this.#names, this.#store);
+    if (lab === undefined) return new NspawnDriver(this.#names, this.#store);
+    return DRIVERS[lab.make.driver].open(this.#names, this.#store, lab.make);
   }
 
   #lock(): Promise<AsyncDisposable> {

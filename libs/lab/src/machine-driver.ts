@@ -1,12 +1,24 @@
 import type { ExecOptions, ExecResult } from "./drivers/enter.ts";
-import type { LabState, ProcessRef } from "./state.ts";
+import type { ProcessRef } from "./state.ts";
+
+/**
+ * What only some drivers offer:
+ * - own-kernel: kernel WireGuard, the kernel's Ceph client, cgroup v2, and a page cache that a power cut destroys.
+ * - shipped-kernel: the stick's kernel, on virtual hardware.
+ * - host-files: the host sees a machine's files and processes, and can share a directory with it.
+ * - k3s: machines can run k3s instead of kubeadm.
+ */
+export type Capability = "own-kernel" | "shipped-kernel" | "host-files" | "k3s";
 
 /** The operations that differ between containers and VMs: booting, running commands and reading status. */
 export interface MachineDriver {
   /** The slowdown factor relative to running natively on the host. */
   readonly slowness: number;
+  readonly capabilities: readonly Capability[];
   /** Boots a machine whose network exists, and resolves when it runs. Resources are recorded before they are created. */
-  boot(number: number, lab: LabState): Promise<void>;
+  boot(number: number): Promise<void>;
+  /** Waits until a booted machine accepts commands, or has stopped. A container accepts them at once. */
+  waitReachable?(number: number): Promise<void>;
   /** Returns the machine's main process (its PID 1, or QEMU), or undefined if it is powered off. */
   leader(number: number): Promise<ProcessRef | undefined>;
   /** Returns the kernel's panic message if the machine is powered on but has crashed. */

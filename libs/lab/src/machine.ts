@@ -7,7 +7,7 @@ import { isAlive, signalProcess } from "./drivers/processes.ts";
 import type { LabStore } from "./drivers/store.ts";
 import { planFabric } from "./fabric.ts";
 import { LabError } from "./lab-error.ts";
-import type { MachineDriver, MachineResource } from "./machine-driver.ts";
+import type { Capability, MachineDriver, MachineResource } from "./machine-driver.ts";
 import type { LabNames } from "./names.ts";
 import type { LabState } from "./state.ts";
 
@@ -34,6 +34,8 @@ export interface LogOptions {
 /** The timeouts for booting, and for shutting down before the power is cut. Both are multiplied by the driver's slowness. */
 const BOOT_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 15_000;
+/** With its own kernel, a machine stops its pods gracefully and has systemd's default timeouts. */
+const GUEST_STOP_TIMEOUT_MS = 60_000;
 
 /** One machine of a lab: a Debian system with its own processes, network and disk. */
 export class Machine {
@@ -55,6 +57,10 @@ export class Machine {
   /** The slowdown factor relative to the host, for scaling timeouts. */
   get slowness(): number {
     return this.#driver.slowness;
+  }
+
+  has(capability: Capability): boolean {
+    return this.#driver.capabilities.includes(capability);
   }
 
   async status(): Promise<MachineStatus> {
@@ -150,14 +156,20 @@ export class Machine {
     return this.#driver.resources(this.number);
   }
 
-  /** Boots the machine with its existing disk. Does nothing if it is running. */
+  /** Boots the machine with its existing disk unless it is running, and waits until it accepts commands. */
   async start(): Promise<void> {
+    await this.#powerOn();
+    // The lock is free again, so that the power can be cut during the boot.
+    await this.#driver.waitReachable?.(this.number);
+  }
+
+  async #powerOn(): Promise<void> {
     await using _lock = await this.#lock();
     if ((await this.#driver.leader(this.number)) !== undefined) return;
     await cleanMachine({ names: this.#names, store: this.#store }, this.number);
     const lab = await this.#lab();
     await connect(this.#names, lab, this.number);
-    await this.#driver.boot(this.number, lab);
+    await this.#driver.boot(this.number);
   }
 
   /** Cuts the power: kills every process at once, flushes nothing, and removes the link. Does nothing if the machine is off. */
@@ -179,7 +191,7 @@ export class Machine {
       await this.#driver.requestStop(this.number);
       await waitFor(async () => !(await isAlive(last)), {
         what: `${this.name} to shut down`,
-        timeoutMs: STOP_TIMEOUT_MS * this.#driver.slowness,
+        timeoutMs: (this.has("own-kernel") ? GUEST_STOP_TIMEOUT_MS : STOP_TIMEOUT_MS) * this.#driver.slowness,
       }).catch(() => undefined);
     }
     await cleanMachine({ names: this.#names, store: this.#store }, this.number);

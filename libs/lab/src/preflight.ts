@@ -1,12 +1,29 @@
-import type { CgroupMode, DriverName } from "./state.ts";
+import type { CgroupMode } from "./state.ts";
+
+/** The host's kernel modules that a lab can need, with the reason. */
+const MODULES = {
+  overlay: "the machines' root needs",
+  tun: "emulated NICs and WireGuard in user space need",
+  fuse: "ceph-fuse needs",
+  br_netfilter: "Services and NetworkPolicies need",
+};
+export type KernelModule = keyof typeof MODULES;
+
+/** What a driver needs from the host, beyond what every lab does. */
+export interface HostNeeds {
+  readonly programs: readonly string[];
+  readonly modules: readonly KernelModule[];
+  /** Whether machines use the host's cgroups, devices and file system as their own. */
+  readonly sharesKernel: boolean;
+}
 
 /** The results of probing the host. */
 export interface HostInfo {
   readonly isRoot: boolean;
   /** Required programs that are not on the PATH. */
   readonly missingPrograms: readonly string[];
-  readonly hasOverlay: boolean;
-  readonly hasTun: boolean;
+  /** Required modules that are not built in and cannot be loaded. */
+  readonly missingModules: readonly KernelModule[];
   readonly canUnshare: boolean;
   readonly canAddVeth: boolean;
   readonly canAddBridge: boolean;
@@ -22,7 +39,7 @@ export interface HostInfo {
 
 /** The machines that the host must be able to run. */
 export interface Workload {
-  readonly driver: DriverName;
+  readonly needs: HostNeeds;
   readonly machines: number;
   /** The memory that each machine allocates at startup. VMs only. */
   readonly memoryBytes?: number;
@@ -56,18 +73,18 @@ const STORAGE_RESERVE_BYTES = 4 * GIB;
 
 /** The free space that the machines need. Containers see the host's disk as their own, so a reserve must stay free on it. */
 function diskBytes(workload: Workload): number {
-  const { driver, machines, features = [], storageSizes = [], copiesImages = false } = workload;
+  const { needs, machines, features = [], storageSizes = [], copiesImages = false } = workload;
   const images = IMAGE_BYTES.core + (features.includes("jupyter") ? IMAGE_BYTES.jupyter : 0);
   const each = BYTES_PER_MACHINE + (copiesImages ? images : 0);
   const osds = Array.from({ length: machines }, (_, at) => storageSizes[at] ?? OSD_BYTES);
   const storage = features.includes("storage") ? osds.reduce((sum, bytes) => sum + bytes, 0) : 0;
   const reserve = features.includes("storage") ? STORAGE_RESERVE_BYTES : EVICTION_BYTES;
-  return machines * each + storage + (driver === "nspawn" ? reserve : 0);
+  return machines * each + storage + (needs.sharesKernel ? reserve : 0);
 }
 
 /** Returns the reasons why this host cannot run the machines, each with a hint. The list is empty if it can. */
 export function findProblems(host: HostInfo, workload: Workload, stateDirectory: string): Problem[] {
-  const { driver, machines, memoryBytes = 0, features = [] } = workload;
+  const { needs, machines, memoryBytes = 0, features = [] } = workload;
   // Without root, the other probes are meaningless.
   if (!host.isRoot)
     return [
@@ -80,14 +97,13 @@ export function findProblems(host: HostInfo, workload: Workload, stateDirectory:
   const reportIf = (condition: boolean, what: string, hint: string): void => {
     if (condition) problems.push({ what, hint });
   };
-  reportIf(!host.hasOverlay, "the kernel has no overlay file system", "load it: modprobe overlay");
-  reportIf(
-    !host.hasTun,
-    driver === "qemu"
-      ? "there is no /dev/net/tun, which an emulated NIC needs"
-      : "there is no /dev/net/tun, which WireGuard in user space needs",
-    "load it: modprobe tun",
-  );
+  for (const name of host.missingModules) {
+    const what = `the kernel cannot load ${name}, which ${MODULES[name]}`;
+    problems.push({
+      what,
+      hint: `run modprobe ${name} to see why, and reboot if the kernel was just upgraded`,
+    });
+  }
   if (host.canUnshare) {
     reportIf(!host.canAddVeth, "the kernel cannot create veth pairs", "load it: modprobe veth");
     reportIf(!host.canAddBridge, "the kernel cannot create bridges", "load it: modprobe bridge");
@@ -105,12 +121,12 @@ export function findProblems(host: HostInfo, workload: Workload, stateDirectory:
   );
   // A VM has its own cgroups and its own /dev/null.
   reportIf(
-    driver === "nspawn" && host.cgroupMode === undefined,
+    needs.sharesKernel && host.cgroupMode === undefined,
     "neither cgroup version has the controllers cpu, cpuset, memory and pids",
     "mount cgroup2 at /sys/fs/cgroup, or the version 1 controllers below it",
   );
   reportIf(
-    driver === "nspawn" && host.nullMode !== 0o666,
+    needs.sharesKernel && host.nullMode !== 0o666,
     `the host's /dev/null has mode 0${host.nullMode.toString(8)}, which machines would inherit`,
     "repair it: chmod 0666 /dev/null",
   );
@@ -135,15 +151,14 @@ const PACKAGE_OF: Readonly<Record<string, string>> = {
   ip: "iproute2",
   unshare: "util-linux",
   nsenter: "util-linux",
+  taskset: "util-linux",
+  ssh: "openssh-client",
   mount: "mount",
   dnsmasq: "dnsmasq-base",
 };
 
-/** The host programs that a lab runs. QEMU itself is in a separate Debian tree. */
-export const PROGRAMS: Record<DriverName, readonly string[]> = {
-  nspawn: ["systemd-nspawn", "ip", "unshare", "nsenter", "mount"],
-  qemu: ["ip", "unshare", "nsenter", "mount"],
-};
+/** The host programs that every lab runs. */
+export const PROGRAMS: readonly string[] = ["ip", "unshare", "nsenter", "mount"];
 
 /** The programs of the LAN's router: DHCP and DNS, and a web server. */
 export const LAN_PROGRAMS: readonly string[] = ["dnsmasq", "python3"];

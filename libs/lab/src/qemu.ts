@@ -1,20 +1,4 @@
 import { hardwareAddress } from "./names.ts";
-import type { QemuSpec } from "./state.ts";
-
-/** A VM and the host paths of its files. */
-export interface VirtualMachine {
-  readonly number: number;
-  /** The machine's name on the host; the machine itself does not see it. */
-  readonly name: string;
-  readonly spec: QemuSpec;
-  readonly disk: string;
-  /** The small disk that cloud-init reads (NoCloud). */
-  readonly seed: string;
-  /** The file that the serial port writes to. */
-  readonly console: string;
-  readonly monitor: string;
-  readonly pidFile: string;
-}
 
 /** The tap device, in the machine's network namespace, behind the NIC that connects it to other machines. */
 export const TAP = "tap0";
@@ -39,6 +23,8 @@ const KERNEL_ARGUMENTS = [
   "rw",
   "console=tty0",
   "console=ttyS0",
+  // The LAN's link is eth0, as with the other drivers.
+  "net.ifnames=0",
   // Emulated CPUs lack the vulnerabilities, and the mitigations cost many emulated instructions.
   "mitigations=off",
   // The emulated TSC is the host's, and is stable. By default the kernel prefers a timer that costs a VM exit on every clock
@@ -69,33 +55,27 @@ export const EMULATOR = "tcg,thread=multi,tb-size=2000";
  */
 export const LONG_TIME_SLICES: readonly string[] = ["chrt", "--batch", "--sched-runtime=20000000", "0"];
 
-/** Returns the QEMU command that runs a machine. */
-export function qemuCommand(vm: VirtualMachine): readonly string[] {
-  const { number, name, spec, disk, seed, console, monitor, pidFile } = vm;
-  const threads = spec.threads === undefined ? "" : `,threads=${spec.threads}`;
-  // The emulator can show hyper-threads only on an Intel CPU.
-  const emulated = threads === "" ? EMULATED_CPU : `${EMULATED_CPU},vendor=GenuineIntel`;
+/** A lab's VM. Unlike a PC, it boots without a boot loader, and the host has its own way in. */
+export interface LabMachine {
+  readonly number: number;
+  /** The directory with the kernel and the initrd. */
+  readonly image: string;
+  readonly journalDisk: string;
+  readonly pidFile: string;
+}
+
+export function labMachineArguments(
+  name: string,
+  { number, image, journalDisk, pidFile }: LabMachine,
+): readonly string[] {
   return [
-    "qemu-system-x86_64",
-    ...["-name", name],
-    // Never autodetect KVM: on some hosts /dev/kvm opens but cannot boot a normal kernel.
-    ...(spec.accelerator === "kvm" ? ["-accel", "kvm"] : ["-accel", EMULATOR]),
-    ...["-machine", "q35", "-cpu", spec.accelerator === "kvm" ? "host" : emulated],
-    ...["-smp", `${spec.processors}${threads}`, "-m", String(spec.memoryMib)],
-    ...["-nodefaults", "-no-user-config", "-device", "VGA"],
-    ...["-display", "none", "-vnc", `127.0.0.1:${vncPort(number) - 5900}`],
-    ...["-monitor", `unix:${monitor},server=on,wait=off`, "-serial", `file:${console}`, "-pidfile", pidFile],
-    ...["-kernel", `${spec.image}/${IMAGE_FILES.kernel}`, "-initrd", `${spec.image}/${IMAGE_FILES.initrd}`],
+    ...["-vnc", `127.0.0.1:${vncPort(number) - 5900}`, "-pidfile", pidFile],
+    ...["-kernel", `${image}/${IMAGE_FILES.kernel}`, "-initrd", `${image}/${IMAGE_FILES.initrd}`],
     ...["-append", KERNEL_ARGUMENTS.join(" ")],
-    // A power cut loses only what the guest has not flushed, because the host's page cache outlives QEMU.
-    ...["-drive", `file=${disk},if=virtio,format=qcow2,cache=unsafe,discard=unmap,detect-zeroes=unmap`],
-    ...["-drive", `file=${seed},if=virtio,format=raw,readonly=on`],
-    ...["-netdev", `tap,id=lan,ifname=${TAP},script=no,downscript=no`],
-    ...["-device", `virtio-net-pci,netdev=lan,mac=${nicAddress(name)}`],
+    ...["-drive", `file=${journalDisk},if=virtio,format=raw,cache=unsafe`],
     // Inbound SSH from the host only. There is no outbound access.
     ...["-netdev", `user,id=host,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort(number)}-:22`],
     ...["-device", `virtio-net-pci,netdev=host,mac=${hardwareAddress(`${name} host`)}`],
-    ...["-object", "rng-random,filename=/dev/urandom,id=random", "-device", "virtio-rng-pci,rng=random"],
   ];
 }
 

@@ -141,8 +141,8 @@ set -eu
 mount -t overlay overlay -o "lowerdir=$2" "$3"
 mount --bind "$1/usr" /usr
 mount --bind "$1/etc/ld.so.cache" /etc/ld.so.cache
-truncate --size=16G "$4/$6"
-mkfs.ext4 -q -F -L "$5" -m 0 -E lazy_itable_init=1,lazy_journal_init=1 -d "$3" "$4/$6"
+truncate --size=32G "$4/$6"
+mkfs.ext4 -q -F -L "$5" -m 0 -E assume_storage_prezeroed=1 -d "$3" "$4/$6"
 cp "$3"/boot/vmlinuz-* "$4/$7"
 cp "$3"/boot/initrd.img-* "$4/$8"
 `;

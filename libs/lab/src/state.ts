@@ -8,8 +8,8 @@ export type ProcessRef = z.infer<typeof ProcessRef>;
 export const CgroupMode = z.enum(["v1", "v2"]);
 export type CgroupMode = z.infer<typeof CgroupMode>;
 
-/** How machines run: as containers on the host's kernel, or as VMs with their own kernel. */
-export const DriverName = z.enum(["nspawn", "qemu"]);
+/** How machines run: as containers on the host's kernel, or as guests with their own kernel. */
+export const DriverName = z.enum(["nspawn", "uml", "qemu"]);
 export type DriverName = z.infer<typeof DriverName>;
 
 /** The specification shared by all machines of an nspawn lab. */
@@ -25,10 +25,9 @@ export const NspawnSpec = z.object({
 });
 export type NspawnSpec = z.infer<typeof NspawnSpec>;
 
-/** The specification shared by all machines of a QEMU lab. */
-export const QemuSpec = z.object({
-  driver: z.literal("qemu"),
-  /** The Debian tree whose QEMU runs them. */
+/** What every machine with its own kernel has. */
+export const GuestSpec = z.object({
+  /** The Debian tree with QEMU and the disk tools. */
   tools: z.string(),
   /** The directory with the base disk and the kernel. */
   image: z.string(),
@@ -36,6 +35,20 @@ export const QemuSpec = z.object({
   memoryMib: z.int().positive(),
   /** The number of virtual CPUs per machine. */
   processors: z.int().positive(),
+});
+export type GuestSpec = z.infer<typeof GuestSpec>;
+
+/** The specification shared by all machines of a User-Mode Linux lab. */
+export const UmlSpec = GuestSpec.extend({
+  driver: z.literal("uml"),
+  /** The kernel, which is a program of the host. */
+  kernel: z.string(),
+});
+export type UmlSpec = z.infer<typeof UmlSpec>;
+
+/** The specification shared by all machines of a QEMU lab. */
+export const QemuSpec = GuestSpec.extend({
+  driver: z.literal("qemu"),
   /** Threads per core. Default: 1. */
   threads: z.int().positive().optional(),
   /** "tcg" emulates and works anywhere. "kvm" is used only on explicit request. */
@@ -60,7 +73,7 @@ export const LabState = z.object({
   /** The host's boot ID. After a host reboot, none of the lab's machines is running. */
   bootId: z.string(),
   /** The machines' specification. */
-  make: z.discriminatedUnion("driver", [NspawnSpec, QemuSpec]),
+  make: z.discriminatedUnion("driver", [NspawnSpec, UmlSpec, QemuSpec]),
   /** Absent if machines have only IPv6 link-local addresses. */
   lan: LanSettings.optional(),
   /** Partition groups. Machines in no group form one more group. Empty if the network is not partitioned. */

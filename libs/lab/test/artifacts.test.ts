@@ -2,7 +2,8 @@ import { mkdtemp, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
-import { labOptionsFrom, machineSizeFrom, treeBuilds } from "../src/artifacts.ts";
+import { labOptionsFrom, machineSizeFrom } from "../src/artifacts.ts";
+import { treeBuilds } from "../src/table/index.ts";
 import { findDebs, findFeatures } from "../src/drivers/artifact-files.ts";
 import { chooseFeatures } from "../src/features.ts";
 
@@ -68,9 +69,9 @@ describe("features", () => {
       expect(() => chooseFeatures(choice, KNOWN, "nspawn")).to.throw(/unknown feature[^]*storage, jupyter/);
   });
 
-  it("are not available on virtual machines", () => {
+  it("are installed under QEMU only on request", () => {
     expect(chooseFeatures(undefined, KNOWN, "qemu")).to.deep.equal([]);
-    expect(() => chooseFeatures("storage", KNOWN, "qemu")).to.throw("make image");
+    expect(chooseFeatures("storage", KNOWN, "qemu")).to.deep.equal(["storage"]);
   });
 });
 

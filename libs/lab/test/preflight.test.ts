@@ -1,13 +1,13 @@
 import { expect } from "chai";
 import { BYTES_PER_MACHINE, findProblems, type Workload, type HostInfo } from "../src/preflight.ts";
+import { DRIVERS } from "../src/table/index.ts";
 
 const GIB = 2 ** 30;
 
 const GOOD: HostInfo = {
   isRoot: true,
   missingPrograms: [],
-  hasOverlay: true,
-  hasTun: true,
+  missingModules: [],
   canUnshare: true,
   canAddVeth: true,
   canAddBridge: true,
@@ -18,15 +18,15 @@ const GOOD: HostInfo = {
   availableBytes: 6 * 2 ** 30,
 };
 
-const WORKLOAD: Workload = { driver: "nspawn", machines: 3 };
-const EMULATED: Workload = { driver: "qemu", machines: 3, memoryBytes: 2 * 2 ** 30 };
+const WORKLOAD: Workload = { needs: DRIVERS.nspawn.needs, machines: 3 };
+const EMULATED: Workload = { needs: DRIVERS.qemu.needs, machines: 3, memoryBytes: 2 * 2 ** 30 };
 
 describe("findProblems", () => {
   const cases: { name: string; host: Partial<HostInfo>; demand?: Workload; expected: string[] }[] = [
     { name: "none on a good host", host: {}, expected: [] },
     {
       name: "only the need for root if not root, because the other probes are meaningless",
-      host: { isRoot: false, hasTun: false },
+      host: { isRoot: false, missingModules: ["tun"] },
       expected: ["needs root"],
     },
     {
@@ -39,8 +39,8 @@ describe("findProblems", () => {
       host: { missingPrograms: ["tar"] },
       expected: ["apt-get install tar"],
     },
-    { name: "no overlay", host: { hasOverlay: false }, expected: ["modprobe overlay"] },
-    { name: "no tun", host: { hasTun: false }, expected: ["modprobe tun"] },
+    { name: "no overlay", host: { missingModules: ["overlay"] }, expected: ["modprobe overlay"] },
+    { name: "no tun", host: { missingModules: ["tun"] }, expected: ["modprobe tun"] },
     {
       name: "no namespaces, without the probes that depend on them",
       host: { canUnshare: false, canAddVeth: false, canAddBridge: false },
@@ -85,8 +85,8 @@ describe("findProblems", () => {
     },
     {
       name: "several problems at once",
-      host: { hasTun: false, hasIpv6: false },
-      expected: ["/dev/net/tun", "IPv6"],
+      host: { missingModules: ["tun"], hasIpv6: false },
+      expected: ["modprobe tun", "IPv6"],
     },
     {
       name: "emulated machines do not depend on the host's cgroups or /dev/null",

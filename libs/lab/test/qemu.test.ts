@@ -1,33 +1,25 @@
 import { spawnSync } from "node:child_process";
 import { expect } from "chai";
 import fc from "fast-check";
-import {
-  nicAddress,
-  findPanic,
-  qemuCommand,
-  quoteForShell,
-  renderMetaData,
-  renderUserData,
-  type VirtualMachine,
-} from "../src/qemu.ts";
+import { nicAddress, findPanic, quoteForShell, renderMetaData, renderUserData } from "../src/qemu.ts";
 import { hardwareAddress } from "../src/names.ts";
+import { qemuCommand, type Hardware } from "../src/qemu-hardware.ts";
 
-const VM: VirtualMachine = {
-  number: 2,
+const VM: Hardware = {
   name: "cos-lab-m2",
-  spec: {
-    driver: "qemu",
-    tools: "/tools",
-    image: "/images/a",
-    memoryMib: 2048,
-    processors: 2,
-    accelerator: "tcg",
-  },
+  size: { memoryMib: 2048, processors: 2, accelerator: "tcg" },
+  firmware: "bios",
+  port: { enter: [], tap: "tap0", mac: nicAddress("cos-lab-m2") },
   disk: "/lab/m2/disk.qcow2",
   seed: "/lab/m2/seed.img",
-  console: "/lab/m2/console.log",
-  monitor: "/lab/m2/monitor.sock",
-  pidFile: "/lab/m2/qemu.pid",
+  serialLog: "/lab/m2/console.log",
+  qmpSocket: "/lab/m2/monitor.sock",
+  labMachine: {
+    number: 2,
+    image: "/images/a",
+    journalDisk: "/lab/m2/journal.img",
+    pidFile: "/lab/m2/qemu.pid",
+  },
 };
 
 function valueOf(argv: readonly string[], option: string): string {
@@ -42,7 +34,7 @@ describe("qemuCommand", () => {
     expect(argv.join(" ")).to.not.include("kvm");
   });
   it("uses KVM on request", () => {
-    const kvm = qemuCommand({ ...VM, spec: { ...VM.spec, accelerator: "kvm" } });
+    const kvm = qemuCommand({ ...VM, size: { ...VM.size, accelerator: "kvm" } });
     expect([valueOf(kvm, "-accel"), valueOf(kvm, "-cpu")]).to.deep.equal(["kvm", "host"]);
   });
   it("numbers SSH ports from 2223 and VNC ports from 5900, on the loopback address only", () => {

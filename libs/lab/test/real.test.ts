@@ -1,4 +1,4 @@
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { expect } from "chai";
@@ -6,6 +6,7 @@ import { execa } from "execa";
 import { waitFor } from "@cluster-os/std/drivers";
 import { findTree } from "../src/drivers/artifact-files.ts";
 import { DEFAULT_LAN, LAN, Lab, LabError, type Machine, type UpOptions } from "../src/index.ts";
+import { buildDeb } from "./probe-package.ts";
 import { findTraces, hostSnapshot } from "./snapshot.ts";
 
 const REPOSITORY = resolve(import.meta.dirname, "../../..");
@@ -14,7 +15,7 @@ const NAME = `test${process.pid}`;
 const NO_TRACES = { mounts: [], namespaces: [], cgroups: [], processes: [], loopDevices: [] };
 const CONFIG = "expect: 2\n";
 
-/** Boots real machines. Needs root and the Debian tree; leaves nothing on the host. */
+/** Boots containers, for what contract.test.ts does not cover. Needs root and the Debian tree; leaves nothing on the host. */
 describe("a real lab", function () {
   this.timeout(60_000);
   let work: string;
@@ -96,62 +97,11 @@ describe("a real lab", function () {
     );
   });
 
-  it("runs commands with their input, their output and their exit code, inside the machine's limits", async () => {
-    const one = await machine(1);
-    expect(
-      await one.exec(["sh", "-c", "cat; echo oops >&2; exit 7"], { stdin: Buffer.from("héllo") }),
-    ).to.deep.equal({
-      exitCode: 7,
-      stdout: "héllo",
-      stderr: "oops\n",
-    });
-    expect((await one.exec(["sh", "-c", "kill -TERM $$"])).exitCode).to.equal(143);
-    expect((await one.exec(["no-such-program"])).exitCode).to.equal(127);
-    expect(await one.run(["env"], { env: { ONLY: "this" } }))
-      .to.include("ONLY=this\n")
-      .and.not.include("CLUSTER_OS");
-    expect(await one.run(["pwd"])).to.equal("/\n");
-    const joined = (await one.run(["cat", "/proc/self/cgroup"]))
+  it("runs commands inside the machine's limits", async () => {
+    const joined = (await (await machine(1)).run(["cat", "/proc/self/cgroup"]))
       .split("\n")
       .filter((line) => /:(memory|pids):/.test(line));
     for (const line of joined) expect(line).to.match(/:\/$/);
-    const failure = await one.run(["sh", "-c", "echo broken >&2; exit 3"]).catch((error: unknown) => error);
-    expect(failure).to.be.instanceOf(LabError);
-    expect(String(failure)).to.include("exited with 3: broken");
-  });
-
-  it("kills a command when its signal is aborted", async () => {
-    const one = await machine(1);
-    const abort = new AbortController();
-    const sleeping = one.exec(["sleep", "1234"], { signal: abort.signal });
-    await waitFor(async () => (await one.exec(["pgrep", "-xf", "sleep 1234"])).exitCode === 0, {
-      what: "sleep",
-      timeoutMs: 20_000,
-    });
-    abort.abort();
-    expect((await sleeping).exitCode).to.be.greaterThan(128);
-    await waitFor(async () => (await one.exec(["pgrep", "-f", "[s]leep 1234"])).exitCode === 1, {
-      what: "sleep to exit",
-      timeoutMs: 20_000,
-    });
-  });
-
-  it("kills a command that is aborted at any point of its startup", async () => {
-    const one = await machine(1);
-    for (let afterMs = 0; afterMs < 60; afterMs += 1) {
-      const aborted = await one.exec(["sleep", "1235"], { signal: AbortSignal.timeout(afterMs) });
-      expect(aborted.exitCode).to.be.greaterThan(128);
-    }
-    expect((await one.exec(["pgrep", "-f", "[s]leep 1235"])).exitCode).to.equal(1);
-  });
-
-  it("can be attached to by name, and rejects a second up", async () => {
-    const again = new Lab({ name: NAME, stateFolder: work });
-    expect((await again.machines()).map((one) => one.name)).to.deep.equal(["m1", "m2"]);
-    const error = await again.up(options).catch((caught: unknown) => caught);
-    expect(error).to.be.instanceOf(LabError);
-    expect(String(error)).to.include("already up, with 2 machines").and.include("cluster-os down");
-    expect(await (await machine(1)).status()).to.include({ isRunning: true });
   });
 
   it("exposes a running machine's files to the host", async () => {
@@ -159,43 +109,6 @@ describe("a real lab", function () {
     expect(await (await machine(1)).localApi()).to.match(
       /^\/proc\/\d+\/root\/run\/cluster-os\/bootstrap\.sock$/,
     );
-  });
-
-  it("partitions and heals the network", async () => {
-    const [left, right] = [await machine(1), await machine(2)];
-    const address = await linkLocal(right);
-    const canReach = async (): Promise<boolean> =>
-      (await left.exec(["ping", "-c", "1", "-W", "1", `${address}%eth0`])).exitCode === 0;
-    await waitFor(canReach, { what: "the first ping reply", timeoutMs: 10_000 });
-    await lab.partition([[1]]);
-    expect(await canReach()).to.equal(false);
-    await lab.heal();
-    await waitFor(canReach, { what: "a ping reply after healing", timeoutMs: 10_000 });
-    await lab.unplug(2);
-    expect(await canReach()).to.equal(false);
-    await lab.heal();
-    await waitFor(canReach, { what: "a ping reply after reconnecting", timeoutMs: 10_000 });
-  });
-
-  it("cuts a machine's power, reads its log, and boots it again with its disk", async () => {
-    const one = await machine(2);
-    const [id, address] = [await one.run(["cat", "/etc/machine-id"]), await linkLocal(one)];
-    await one.run(["sh", "-c", "echo kept > /var/lib/etcd/file; echo kept > /root/file; sync"]);
-    await one.kill();
-    expect(await one.status()).to.deep.equal({ isRunning: false, leader: undefined });
-    const rejection = await one.exec(["true"]).catch((error: unknown) => error);
-    expect(String(rejection)).to.include("m2 is not running").and.include("cluster-os start m2");
-    expect((await one.logs({ stdout: "capture", lines: 5 })).stdout.trim().split("\n").length).to.be.at.least(
-      5,
-    );
-    await one.kill();
-    await one.start();
-    await one.start();
-    expect(await one.waitBooted()).to.equal("running");
-    expect(await one.run(["cat", "/etc/machine-id", "/root/file", "/var/lib/etcd/file"])).to.equal(
-      `${id}kept\nkept\n`,
-    );
-    expect(await linkLocal(one)).to.equal(address);
   });
 
   it("mounts an image on a loop device, which a power cut releases", async () => {
@@ -210,21 +123,6 @@ describe("a real lab", function () {
     await waitFor(async () => !(await isAttached()), { what: "a free loop device", timeoutMs: 20_000 });
     await one.start();
     await one.waitBooted();
-  });
-
-  it("shuts a machine down cleanly", async () => {
-    const one = await machine(2);
-    await one.run([
-      "systemd-run",
-      "--unit=stop-marker",
-      "--property=ExecStop=touch /root/stopped",
-      "sleep",
-      "infinity",
-    ]);
-    await one.stop();
-    expect((await one.status()).isRunning).to.equal(false);
-    await one.start();
-    expect((await one.exec(["test", "-e", "/root/stopped"])).exitCode).to.equal(0);
   });
 
   it("keeps track of a machine that reboots itself", async () => {
@@ -244,15 +142,6 @@ describe("a real lab", function () {
     });
     expect(await one.waitBooted()).to.equal("running");
     expect((await one.exec(["test", "-e", cgroup])).exitCode, "a cgroup of the previous boot").to.equal(1);
-  });
-
-  it("adds a machine to a running lab, reusing its layers", async () => {
-    const one = await lab.add("expect: 3\n");
-    expect(one.name).to.equal("m3");
-    expect(await one.waitBooted()).to.equal("running");
-    expect(await one.run(["cat", "/etc/cluster-os/cluster-os.yaml"])).to.equal("expect: 3\n");
-    const none = await lab.machine(4).catch((error: unknown) => error);
-    expect(String(none)).to.include("no machine m4").and.include("m1, m2, m3");
   });
 
   it("leaves nothing behind at teardown, even after systemd-nspawn was killed", async () => {
@@ -409,36 +298,4 @@ async function skipReason(): Promise<string | undefined> {
     () => undefined,
     (error: unknown) => String(error),
   );
-}
-
-async function linkLocal(machine: Machine): Promise<string> {
-  return waitFor(
-    async () =>
-      / inet6 (fe80:[0-9a-f:]+)\//.exec(
-        await machine.run(["ip", "-6", "-oneline", "address", "show", "dev", "eth0"]),
-      )?.[1],
-    { what: "a link-local address", timeoutMs: 5000 },
-  );
-}
-
-/** Builds a package whose postinst script creates its only file. */
-async function buildDeb(directory: string): Promise<string> {
-  const root = join(directory, "probe");
-  await mkdir(join(root, "DEBIAN"), { recursive: true });
-  const control = [
-    "Package: lab-probe",
-    "Version: 1",
-    "Architecture: all",
-    "Maintainer: nobody <n@example.org>",
-    "Description: probe",
-    "",
-  ];
-  await writeFile(join(root, "DEBIAN/control"), control.join("\n"));
-  await writeFile(
-    join(root, "DEBIAN/postinst"),
-    "#!/bin/sh\nset -e\nmkdir /usr/share/lab-probe\necho by its own script >/usr/share/lab-probe/installed\n",
-  );
-  await chmod(join(root, "DEBIAN/postinst"), 0o755);
-  await execa("dpkg-deb", ["--root-owner-group", "--build", root, join(directory, "probe.deb")]);
-  return join(directory, "probe.deb");
 }

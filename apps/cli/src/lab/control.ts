@@ -1,4 +1,4 @@
-import type { LanSettings } from "@cluster-os/lab";
+import type { DriverName, LanSettings } from "@cluster-os/lab";
 import type { Command, Context } from "../command.ts";
 import type { LabMachine, LabView } from "../hosts.ts";
 
@@ -26,7 +26,7 @@ export interface LabUpOptions {
 }
 
 /** The kind of lab machines: containers on this host's kernel, or virtual machines with their own. */
-export type LabDriver = "nspawn" | "qemu";
+export type LabDriver = DriverName;
 
 /** This host's lab, which may be up or down. */
 export interface LabControl extends LabView {
@@ -34,6 +34,8 @@ export interface LabControl extends LabView {
   readonly defaultDriver: LabDriver;
   /** The default for --failed-server-grace, from the environment. */
   readonly failedServerGrace?: string;
+  /** The `timeoutScale` that a cluster on this driver's machines needs. */
+  timeoutScale(driver: LabDriver): number;
   /** Builds any missing artifacts and boots the machines. */
   up(options: LabUpOptions): Promise<readonly LabMachine[]>;
   /** Splits the network into groups of machines. Unlisted machines form one more group. */

@@ -5,6 +5,9 @@ import { runCommandLine } from "../run-command-line.ts";
 import { CHECKOUT_COMMANDS } from "./commands.ts";
 import { realLab } from "./drivers/lab.ts";
 
+// After a plain `su`, root has the PATH of the user.
+process.env["PATH"] += ":/usr/sbin:/sbin";
+
 const lab = realLab({ repository: resolve(import.meta.dirname, "../../../.."), env: process.env });
 const context = { ...(await processContext(import.meta.dirname)), program: "npx cluster-os", lab };
 process.exitCode = await runCommandLine(process.argv.slice(2), context, CHECKOUT_COMMANDS);

@@ -1,4 +1,4 @@
-import { mkdtemp, stat } from "node:fs/promises";
+import { mkdir, mkdtemp, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { ExecOptions, ExecResult } from "./enter.ts";
 import { readJournalOf } from "./journal.ts";
@@ -7,8 +7,6 @@ import { acquireLock } from "./lock.ts";
 import { removeDirectory, type MachinePaths } from "./store.ts";
 import { runTool, type Tools } from "./tools.ts";
 import { rename } from "node:fs/promises";
-
-const JOURNAL = "/var/log/journal";
 
 /**
  * Reads the systemd journal from a VM's disk without mounting the untrusted disk on the host. The file system's journal is
@@ -23,7 +21,7 @@ export async function readJournalOfDisk(
   return readJournalOf(await extractJournal(tools, paths), args, options);
 }
 
-async function extractJournal(tools: Tools, { directory, image }: MachinePaths): Promise<string> {
+async function extractJournal(tools: Tools, { directory, journal: image }: MachinePaths): Promise<string> {
   await using _lock = await acquireLock(`journal ${directory}`, {
     what: "the journal of the machine's disk",
     timeoutMs: 120_000,
@@ -34,10 +32,11 @@ async function extractJournal(tools: Tools, { directory, image }: MachinePaths):
   const draft = await mkdtemp(join(directory, "journal-draft."));
   try {
     const disk = join(draft, "disk.raw");
-    await runTool(tools, ["qemu-img", "convert", "-O", "raw", image, disk]);
+    await runTool(tools, ["cp", "--sparse=always", image, disk]);
     // Replay the ext4 journal. e2fsck's exit codes below 4 mean that the file system is clean or was repaired.
     await runTool(tools, ["sh", "-c", 'e2fsck -E journal_only -p "$1" || [ $? -lt 4 ]', "sh", disk]);
-    await runTool(tools, ["debugfs", "-R", `rdump ${JOURNAL} ${draft}`, disk]);
+    await mkdir(join(draft, "journal"));
+    await runTool(tools, ["debugfs", "-R", `rdump / ${draft}/journal`, disk]);
     await removeDirectory(extracted);
     await rename(join(draft, "journal"), extracted);
   } finally {

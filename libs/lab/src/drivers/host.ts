@@ -3,8 +3,9 @@ import { access, readFile, stat, statfs } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import { execa } from "execa";
 import { chooseCgroupMode } from "../cgroups.ts";
-import type { HostInfo } from "../preflight.ts";
+import type { HostInfo, KernelModule } from "../preflight.ts";
 import type { CgroupInfo } from "./cgroup-files.ts";
+import { pathExists } from "./layers.ts";
 import { readIfExists } from "./processes.ts";
 
 /** Probes the host for the preflight checks. The probes' namespaces and links disappear when their processes exit. */
@@ -12,38 +13,33 @@ export async function probeHost(
   stateDirectory: string,
   cgroups: CgroupInfo,
   programs: readonly string[],
+  modules: readonly KernelModule[],
 ): Promise<HostInfo> {
   const isRoot = process.geteuid?.() === 0;
-  const [missing, filesystems, hasTun, canUnshare, canAddVeth, canAddBridge, ipv6, nullStat] =
-    await Promise.all([
-      missingPrograms(programs),
-      readFile("/proc/filesystems", "utf8"),
-      access("/dev/net/tun").then(
-        () => true,
-        () => false,
-      ),
-      succeeds("unshare", ["--net", "--mount", "true"]),
-      succeeds("unshare", [
-        "--net",
-        "ip",
-        "link",
-        "add",
-        "cosprobe0",
-        "type",
-        "veth",
-        "peer",
-        "name",
-        "cosprobe1",
-      ]),
-      succeeds("unshare", ["--net", "ip", "link", "add", "cosprobe0", "type", "bridge"]),
-      readIfExists("/proc/sys/net/ipv6/conf/default/disable_ipv6"),
-      stat("/dev/null"),
-    ]);
+  const [missing, missingModules, canUnshare, canAddVeth, canAddBridge, ipv6, nullStat] = await Promise.all([
+    missingPrograms(programs),
+    loadModules(modules),
+    succeeds("unshare", ["--net", "--mount", "true"]),
+    succeeds("unshare", [
+      "--net",
+      "ip",
+      "link",
+      "add",
+      "cosprobe0",
+      "type",
+      "veth",
+      "peer",
+      "name",
+      "cosprobe1",
+    ]),
+    succeeds("unshare", ["--net", "ip", "link", "add", "cosprobe0", "type", "bridge"]),
+    readIfExists("/proc/sys/net/ipv6/conf/default/disable_ipv6"),
+    stat("/dev/null"),
+  ]);
   return {
     isRoot,
     missingPrograms: missing,
-    hasOverlay: /\toverlay$/m.test(filesystems) || (isRoot && (await succeeds("modprobe", ["overlay"]))),
-    hasTun,
+    missingModules,
     canUnshare,
     canAddVeth,
     canAddBridge,
@@ -53,6 +49,27 @@ export async function probeHost(
     freeBytes: isRoot ? await freeBytes(stateDirectory) : 0,
     availableBytes: await availableBytes(),
   };
+}
+
+/** A path that exists once the kernel has the module, also if it is built in. */
+const MODULE_PATHS: Readonly<Record<KernelModule, string>> = {
+  overlay: "/sys/module/overlay",
+  tun: "/dev/net/tun",
+  fuse: "/dev/fuse",
+  br_netfilter: "/proc/sys/net/bridge",
+};
+
+/** Loads the modules, which a container cannot do itself. Returns those that are still missing. */
+export async function loadModules(
+  modules: readonly KernelModule[],
+  paths = MODULE_PATHS,
+): Promise<KernelModule[]> {
+  const missing: KernelModule[] = [];
+  for (const name of modules) {
+    if (!(await pathExists(paths[name]))) await succeeds("modprobe", [name]);
+    if (!(await pathExists(paths[name]))) missing.push(name);
+  }
+  return missing;
 }
 
 async function missingPrograms(programs: readonly string[]): Promise<string[]> {

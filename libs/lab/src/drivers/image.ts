@@ -19,8 +19,8 @@ export interface ImageOptions {
   readonly onBuild?: (() => void) | undefined;
 }
 
-/** The number of most recently used images to keep. Each takes about 1 GB, and powered-off machines still need theirs. */
-const MAX_CACHED_IMAGES = 3;
+/** The number of most recently used images to keep. Each takes up to 6 GB, and powered-off machines still need theirs. */
+const MAX_CACHED_IMAGES = 2;
 
 /** Returns the directory with the machines' base disk and kernel. Builds it unless it is cached under its content hash. */
 export async function prepareImage(options: ImageOptions): Promise<string> {

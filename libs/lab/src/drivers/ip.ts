@@ -9,6 +9,11 @@ import { TAP } from "../qemu.ts";
 /** Where ip(8) keeps named network namespaces. */
 export const NAMESPACES = "/run/netns";
 
+/** Returns a command prefix that enters a network namespace. */
+export function enterNamespace(namespace: string): readonly string[] {
+  return ["nsenter", `--net=${NAMESPACES}/${namespace}`];
+}
+
 const Links = z.array(
   z.object({
     ifname: z.string(),
@@ -109,11 +114,16 @@ async function changeOne(fabric: string, action: FabricAction): Promise<void> {
 export async function createTap(namespace: string): Promise<void> {
   const links = Links.parse(JSON.parse(await ip(["-n", namespace, "-d", "-j", "link", "show"])));
   if (links.some(({ ifname }) => ifname === TAP)) return;
+  await ip(["-n", namespace, "tuntap", "add", TAP, "mode", "tap"]);
+  await bridgeToFabric(namespace, TAP);
+}
+
+/** Bridges a guest's `port` to the veth in its namespace. */
+export async function bridgeToFabric(namespace: string, port: string): Promise<void> {
   const change = (...args: readonly string[]): Promise<string> => ip(["-n", namespace, "link", ...args]);
   const bridge = "br0";
   await change("add", bridge, "type", "bridge", "stp_state", "0", "mcast_snooping", "0");
-  await ip(["-n", namespace, "tuntap", "add", TAP, "mode", "tap"]);
-  for (const link of ["eth0", TAP, bridge]) {
+  for (const link of ["eth0", port, bridge]) {
     await change("set", link, "down", "addrgenmode", "none");
     if (link !== bridge) await change("set", link, "master", bridge);
     await change("set", link, "up");

@@ -2,30 +2,36 @@ import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { LabError } from "../lab-error.ts";
-import type { MachineDriver, MachineResource } from "../machine-driver.ts";
+import type { Capability, MachineDriver, MachineResource } from "../machine-driver.ts";
 import type { LabNames } from "../names.ts";
-import type { LabState, ProcessRef } from "../state.ts";
+import type { NspawnSpec, ProcessRef } from "../state.ts";
 import { bootMachine } from "./boot.ts";
 import { runInMachine, type ExecOptions, type ExecResult } from "./enter.ts";
 import { readJournalOf } from "./journal.ts";
 import { findLeader, findNspawn, isAlive, signalProcess } from "./processes.ts";
 import type { LabStore } from "./store.ts";
 
+export const NSPAWN_CAPABILITIES: readonly Capability[] = ["host-files", "k3s"];
+
 /** Runs machines as systemd-nspawn containers on the host's kernel. */
 export class NspawnDriver implements MachineDriver {
   readonly slowness = 1;
+  readonly capabilities = NSPAWN_CAPABILITIES;
   readonly #names: LabNames;
   readonly #store: LabStore;
+  readonly #spec: NspawnSpec | undefined;
 
-  constructor(names: LabNames, store: LabStore) {
+  /** Without `spec`, it can only inspect machines. */
+  constructor(names: LabNames, store: LabStore, spec?: NspawnSpec) {
     this.#names = names;
     this.#store = store;
+    this.#spec = spec;
   }
 
-  async boot(number: number, { make: spec }: LabState): Promise<void> {
-    if (spec.driver !== "nspawn")
-      throw new LabError(`the nspawn driver cannot boot a machine of a ${spec.driver} lab`);
-    await bootMachine({ names: this.#names, store: this.#store, spec, number });
+  async boot(number: number): Promise<void> {
+    if (this.#spec === undefined)
+      throw new LabError("the lab is down", { hint: "bring it up: cluster-os up" });
+    await bootMachine({ names: this.#names, store: this.#store, spec: this.#spec, number });
   }
 
   async leader(number: number): Promise<ProcessRef | undefined> {

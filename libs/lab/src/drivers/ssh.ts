@@ -1,25 +1,26 @@
 import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
+import { randomUUID } from "node:crypto";
+import { addAbortListener, once } from "node:events";
 import { readFile, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { execa } from "execa";
 import { waitFor } from "@cluster-os/std/drivers";
 import { LabError } from "../lab-error.ts";
 import { machineEnvironment } from "../nspawn.ts";
-import { quoteForShell, sshPort } from "../qemu.ts";
+import { quoteForShell } from "../qemu.ts";
 import { startDaemon } from "./daemon.ts";
 import { runProgram, type ExecOptions, type ExecResult } from "./enter.ts";
-import { NAMESPACES } from "./ip.ts";
+import { pathExists } from "./layers.ts";
 import { acquireLock } from "./lock.ts";
-import type { LabStore } from "./store.ts";
-import { runTool, toolCommand, type Tools } from "./tools.ts";
 
-/** The SSH connection details of a VM. */
+/** The SSH connection details of a guest or an emulated PC. */
 export interface SshTarget {
-  readonly number: number;
-  /** The machine's name on the host, which is also the name of its network namespace. */
+  /** Its name in errors. */
   readonly name: string;
-  readonly tools: Tools;
+  /** A command prefix that enters the network namespace from which `host` is reachable. */
+  readonly enter: readonly string[];
+  readonly host: string;
+  readonly port: number;
   readonly key: string;
   /** The control socket of the master connection, which all commands share. */
   readonly control: string;
@@ -31,22 +32,22 @@ const CONNECT_TIMEOUT_MS = 120_000;
 const CLIENT_FAILED = 255;
 
 /** Returns the ssh arguments for connecting to a machine. `info` also shows them, for manual use. */
-export function sshArguments({ number, key }: Pick<SshTarget, "number" | "key">): readonly string[] {
+export function sshArguments({ host, port, key }: SshTarget): readonly string[] {
   return [
-    ...["-i", key, "-p", String(sshPort(number))],
+    ...["-F", "/dev/null", "-i", key, "-p", String(port)],
     // The connection is private to the machine's namespace, and the machine generates its host keys at its first boot.
     ...["-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o", "LogLevel=ERROR"],
     // The default post-quantum hybrid key exchange takes seconds under emulation, and this link has no eavesdroppers.
     ...["-o", "KexAlgorithms=curve25519-sha256"],
-    "root@127.0.0.1",
+    `root@${host}`,
   ];
 }
 
-/** Generates the SSH key for a lab's machines. It is deleted with the lab. */
-export async function generateSshKey(store: LabStore, tree: string): Promise<void> {
-  const tools = { tree, script: store.script("tools") };
-  await rm(store.sshKey, { force: true });
-  await runTool(tools, ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab", "-f", store.sshKey]);
+/** Generates an SSH key unless it exists. */
+export async function createSshKey(path: string): Promise<void> {
+  await using _lock = await acquireLock(`key ${path}`, { what: "the lab's SSH key", timeoutMs: 30_000 });
+  if (!(await pathExists(path)))
+    await execa("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "lab", "-f", path]);
 }
 
 /** Runs exactly this command in the machine, with a fresh login's environment. */
@@ -55,31 +56,49 @@ export async function runBySsh(
   argv: readonly string[],
   options: ExecOptions,
 ): Promise<ExecResult> {
-  await openConnection(target);
-  const isTerminal = options.isInteractive === true && process.stdin.isTTY;
   const environment = {
-    ...machineEnvironment(isTerminal ? process.env["TERM"] : undefined),
+    ...machineEnvironment(isTerminal(options) ? process.env["TERM"] : undefined),
     ...options.env,
   };
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
-  const command = `cd / && exec ${quoteForShell(["env", "-i", ...variables, ...argv])}`;
-  const args = [
-    isTerminal ? "-tt" : "-T",
-    // Use only the master connection. If it has just broken, ssh must not open a new one.
-    ...["-S", target.control, "-o", "ProxyCommand=false"],
-    ...sshArguments(target),
-    command,
-  ];
-  const [program = "", ...rest] = inNamespace(target, ["ssh", ...args]);
-  const result = await runProgram(`m${target.number}`, program, rest, {
-    ...options,
-    // The variables above are for the remote command. The ssh client needs the host's.
-    env: hostEnvironment(),
-  });
-  if (result.exitCode === CLIENT_FAILED && !(await isListening(target.control))) {
-    throw new LabError(`the connection to m${target.number} broke: ${result.stderr.trim()}`);
-  }
+  // The shell stays, because ssh does not pass on the signal that killed a command.
+  const command = `cd / && ${quoteForShell(["env", "-i", ...variables, ...argv])}; exit`;
+  if (options.signal === undefined) return runShellBySsh(target, command, options);
+  // A remote command outlives its client. The link names its process group, or keeps it from starting after an early abort.
+  const link = `/run/lab-command-${randomUUID()}`;
+  const kill = `ln -s aborted ${link} || kill -KILL -- -$(readlink ${link})`;
+  const killed = Promise.withResolvers<unknown>();
+  using _listener = addAbortListener(options.signal, () =>
+    killed.resolve(
+      runShellBySsh(target, kill, { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) }).catch(() => undefined),
+    ),
+  );
+  const result = await runShellBySsh(target, `ln -s $$ ${link} && ${command}`, options);
+  if (options.signal.aborted) await killed.promise;
   return result;
+}
+
+/** Runs a line in root's shell. Its signal kills only the client. */
+export async function runShellBySsh(
+  target: SshTarget,
+  line: string,
+  options: ExecOptions,
+): Promise<ExecResult> {
+  await openConnection(target);
+  const args = [isTerminal(options) ? "-tt" : "-T", ...overMaster(target), line];
+  const result = await runProgram(target.name, "ssh", args, { ...options, env: hostEnvironment() });
+  if (result.exitCode === CLIENT_FAILED && !(await isListening(target.control)))
+    throw new LabError(`the connection to ${target.name} broke: ${result.stderr.trim()}`);
+  return result;
+}
+
+function isTerminal({ isInteractive }: ExecOptions): boolean {
+  return isInteractive === true && process.stdin.isTTY;
+}
+
+/** The arguments that use only the master connection. If it has just broken, ssh must not open a new one. */
+function overMaster(target: SshTarget): readonly string[] {
+  return ["-S", target.control, "-o", "ProxyCommand=false", ...sshArguments(target)];
 }
 
 /** Forwards the host socket `local` to a socket in the machine, and returns `local`. */
@@ -88,7 +107,9 @@ export async function forwardSocket(target: SshTarget, local: string, inMachine:
   await using _lock = await lock(target);
   if (await isListening(local)) return local;
   await rm(local, { force: true });
-  await runClient(target, ["-S", target.control, "-O", "forward", "-L", `${local}:${inMachine}`]);
+  await execa("ssh", ["-O", "forward", "-L", `${local}:${inMachine}`, ...overMaster(target)], {
+    stdin: "ignore",
+  });
   return local;
 }
 
@@ -103,17 +124,17 @@ async function openConnection(target: SshTarget): Promise<void> {
     ...["-o", `ConnectTimeout=${CONNECT_TIMEOUT_MS / 1000}`],
     ...["-o", "ServerAliveInterval=60", "-o", "ServerAliveCountMax=3", "-o", "StreamLocalBindUnlink=yes"],
   ];
-  const client = await startDaemon(inNamespace(target, ["ssh", ...options, ...sshArguments(target)]), {
+  const client = await startDaemon([...target.enter, "ssh", ...options, ...sshArguments(target)], {
     log: `${target.control}.log`,
     env: hostEnvironment(),
   });
   const outcome = await waitFor(
     async () => ((await isListening(target.control)) && "open") || (hasExited(client) && "exited"),
-    { what: `a connection to m${target.number}`, timeoutMs: CONNECT_TIMEOUT_MS + 5000, everyMs: 50 },
+    { what: `a connection to ${target.name}`, timeoutMs: CONNECT_TIMEOUT_MS + 5000, everyMs: 50 },
   );
   if (outcome === "exited") {
     throw new LabError(
-      `m${target.number} cannot be reached by SSH: ${(await readFile(`${target.control}.log`, "utf8")).trim()}`,
+      `${target.name} cannot be reached by SSH: ${(await readFile(`${target.control}.log`, "utf8")).trim()}`,
     );
   }
 }
@@ -122,18 +143,8 @@ function hasExited({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode !== null || signalCode !== null;
 }
 
-function inNamespace({ name, tools }: SshTarget, argv: readonly string[]): readonly string[] {
-  return ["nsenter", `--net=${NAMESPACES}/${name}`, ...toolCommand(tools, argv)];
-}
-
-async function runClient(target: SshTarget, options: readonly string[]): Promise<void> {
-  const [program = "", ...args] = inNamespace(target, ["ssh", ...options, ...sshArguments(target)]);
-  const { exitCode, stderr } = await execa(program, args, { reject: false, cwd: "/", stdin: "ignore" });
-  if (exitCode !== 0) throw new LabError(`ssh to m${target.number} failed: ${stderr?.trim() ?? ""}`);
-}
-
-function lock({ name }: SshTarget): Promise<AsyncDisposable> {
-  return acquireLock(`ssh ${name}`, {
+function lock({ control }: SshTarget): Promise<AsyncDisposable> {
+  return acquireLock(`ssh ${control}`, {
     what: "the connection to the machine",
     timeoutMs: CONNECT_TIMEOUT_MS + 10_000,
   });

@@ -18,8 +18,8 @@ export interface MachinePaths {
   readonly log: string;
   readonly cgroups: string;
   readonly joined: string;
-  /** VMs only: the copy-on-write disk on top of the base image, and the cloud-init seed disk. */
-  readonly image: string;
+  /** Guests only: the disk for systemd's journal, and the cloud-init seed disk. */
+  readonly journal: string;
   readonly seed: string;
   /** VMs only: QEMU's monitor socket and PID file, and the SSH control socket. */
   readonly monitor: string;
@@ -55,7 +55,7 @@ export class LabStore {
       log: join(directory, "console.log"),
       cgroups: join(directory, "cgroups"),
       joined: join(directory, "joined"),
-      image: join(directory, "disk.qcow2"),
+      journal: join(directory, "journal.img"),
       seed: join(directory, "seed.img"),
       monitor: join(directory, "monitor.sock"),
       pidFile: join(directory, "qemu.pid"),

@@ -1,4 +1,5 @@
 import { ConfigFileError, durationMs, parseConfigFile } from "@cluster-os/config";
+import { DriverName } from "@cluster-os/lab";
 import { quantity, Timeouts } from "@cluster-os/std";
 import { listClusterNodes } from "../../api-objects.ts";
 import { clusterConfig } from "../../cluster-config.ts";
@@ -21,14 +22,15 @@ import { waitFor } from "@cluster-os/std/drivers";
 
 const MAX_NODES = 50;
 
-/**
- * The timeout, polling period and timeout scale for each driver. A poll costs an emulated machine seconds of
- * CPU time, so it is polled less often, and its ClusterNodes are queried only once they may exist.
- */
-const PACE: Record<LabDriver, Pace> = {
-  nspawn: { timeoutS: 600, pollFactor: 1, timeoutScale: 1, queriesEarly: true },
-  qemu: { timeoutS: 3600, pollFactor: 10, timeoutScale: 10, queriesEarly: false },
-};
+/** A poll costs a slow machine seconds of CPU time, so it is polled less often, and for ClusterNodes only once they may exist. */
+function paceOf(timeoutScale: number): Pace {
+  return {
+    timeoutS: Math.min(600 * timeoutScale, 3600),
+    pollFactor: timeoutScale,
+    timeoutScale,
+    queriesEarly: timeoutScale === 1,
+  };
+}
 
 interface Pace {
   readonly timeoutS: number;
@@ -42,22 +44,22 @@ interface Pace {
 export const up: LabCommand = {
   name: "up",
   usage:
-    "[--nodes N] [--driver nspawn|qemu] [--features LIST] [--storage-sizes LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--bridge NAME] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
+    "[--nodes N] [--driver nspawn|uml|qemu] [--features LIST] [--storage-sizes LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--bridge NAME] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
   summary: "start a lab on this host and wait until its cluster is ready",
   details: [
     "Needs root. It builds missing packages and images first. If the lab is already running, it only waits.",
     "",
     "--nodes N           number of machines, 1 to 50 (default 3)",
-    "--driver DRIVER     nspawn: systemd containers (default); qemu: virtual machines with their own kernels, much",
-    "                    slower. CLUSTER_OS_DRIVER sets the default.",
+    "--driver DRIVER     nspawn: systemd containers (default); uml: User-Mode Linux guests, with their own kernel;",
+    "                    qemu: virtual machines with the shipped kernel. CLUSTER_OS_DRIVER sets the default.",
     "--features LIST     feature packages to install: all (default), none, or names such as storage, separated by",
-    "                    commas. CLUSTER_OS_FEATURES sets the default. With qemu, there are none.",
+    "                    commas. CLUSTER_OS_FEATURES sets the default. With qemu, the default is none.",
     "--storage-sizes LIST",
     "                    each machine's space for shared storage, for example 12Gi,3Gi,2Gi (default: 3Gi each)",
     "--expect N          number of machines that create the cluster; the others join it (default: all).",
     "                    With 0, the machines that discover each other create it.",
     "--max-servers N     maximum number of control-plane nodes: 1, 3 or 5 (default 5)",
-    "--timeout SECONDS   how long to wait for all nodes to be Ready (default 600; with qemu 3600)",
+    "--timeout SECONDS   how long to wait for all nodes to be Ready (default 600; with uml 1800, with qemu 3600)",
     "--failed-server-grace TIME",
     "                    how long autopilot waits before it replaces a failed server, for example 20s (default 5m).",
     "                    CLUSTER_OS_FAILED_SERVER_GRACE sets the default.",
@@ -97,7 +99,7 @@ export const up: LabCommand = {
     const nodes = parseWhole(values.nodes ?? "3", "--nodes", 1, MAX_NODES);
     const expect = parseWhole(values.expect ?? String(nodes), "--expect", 0, nodes);
     const driver = parseDriver(values.driver) ?? context.lab.defaultDriver;
-    const pace = PACE[driver];
+    const pace = paceOf(context.lab.timeoutScale(driver));
     const timeoutMs = parseWhole(values.timeout ?? String(pace.timeoutS), "--timeout", 1, 86_400) * 1000;
     const grace = parseGrace(values["failed-server-grace"] ?? context.lab.failedServerGrace);
     const maxServers = parseMaxServers(values["max-servers"]);
@@ -145,8 +147,9 @@ export const up: LabCommand = {
 };
 
 function parseDriver(text: string | undefined): LabDriver | undefined {
-  if (text === undefined || text === "nspawn" || text === "qemu") return text;
-  throw new UsageError(`--driver must be nspawn or qemu, not "${text}"`);
+  const { success, data } = DriverName.optional().safeParse(text);
+  if (success) return data;
+  throw new UsageError(`--driver must be one of ${DriverName.options.join(", ")}, not "${text}"`);
 }
 
 function parseGrace(text: string | undefined): string | undefined {

@@ -5,11 +5,12 @@ import {
   buildCondaMirror,
   chooseFeatures,
   CONDA_MIRROR,
+  DriverName,
+  DRIVERS,
   findArtifacts,
   findFeatures,
   Lab,
   labOptionsFrom,
-  machineSizeFrom,
   type Machine as RealMachine,
   type MachineResource,
 } from "@cluster-os/lab";
@@ -34,6 +35,8 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
     ...(env["CLUSTER_OS_FAILED_SERVER_GRACE"] && {
       failedServerGrace: env["CLUSTER_OS_FAILED_SERVER_GRACE"],
     }),
+    timeoutScale: (driver) =>
+      Math.max(DRIVERS[driver].timeoutScale(env), Number(env["CLUSTER_OS_LAB_TIMEOUT_SCALE"]) || 1),
     isPossible: true,
     machines: async () => (await lab.machines()).map((machine) => new RealLabMachine(machine)),
     up: async ({ driver, nodes, config, lan, bridge, features, storageSizes = [], onStep }: LabUpOptions) => {
@@ -42,7 +45,6 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
       const chosen = chooseFeatures(choice, await findFeatures(repository), driver);
       if (storageSizes.length > 0 && !chosen.includes("storage"))
         throw new CommandError("--storage-sizes needs shared storage", { hint: "add --features storage" });
-      const { memoryMib } = machineSizeFrom(env);
       await lab.check({
         nodes,
         driver,
@@ -50,7 +52,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
         storageSizes,
         ...(lan && { lan }),
         ...(bridge !== undefined && { bridge }),
-        ...(driver === "qemu" ? { memoryMib } : {}),
+        memoryMib: DRIVERS[driver].memoryMib(env, chosen),
       });
       await buildLab(repository, driver, env, onStep);
       const artifacts = await findArtifacts(repository, env, driver, chosen);
@@ -91,8 +93,11 @@ async function tryMirror(repository: string, onStep: (what: string) => void): Pr
 
 function driverFrom(env: NodeJS.ProcessEnv): LabDriver {
   const driver = env["CLUSTER_OS_DRIVER"] || "nspawn";
-  if (driver === "nspawn" || driver === "qemu") return driver;
-  throw new CommandError(`CLUSTER_OS_DRIVER must be nspawn or qemu, not "${driver}"`);
+  const { success, data } = DriverName.safeParse(driver);
+  if (success) return data;
+  throw new CommandError(
+    `CLUSTER_OS_DRIVER must be one of ${DriverName.options.join(", ")}, not "${driver}"`,
+  );
 }
 
 class RealLabMachine implements LabMachine {

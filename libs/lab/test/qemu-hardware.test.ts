@@ -1,9 +1,10 @@
 import { expect } from "chai";
-import { qemuCommand, type Hardware } from "../src/hardware.ts";
-import { keysFor } from "../src/keyboard.ts";
+import { qemuCommand, type Hardware } from "../src/qemu-hardware.ts";
+import { machineSizeFrom } from "../src/artifacts.ts";
 
 const PC: Hardware = {
   name: "a",
+  size: machineSizeFrom({}),
   port: { tap: "tap0", mac: "52:54:00:00:00:01" } as Hardware["port"],
   disk: "a.qcow2",
   firmware: "bios",
@@ -12,7 +13,8 @@ const PC: Hardware = {
   qmpSocket: "a.sock",
 };
 
-const commandWith = (env: NodeJS.ProcessEnv) => qemuCommand(PC, env).join(" ");
+const commandWith = (env: NodeJS.ProcessEnv) =>
+  qemuCommand({ ...PC, size: machineSizeFrom(env, { memoryMib: 4096 }) }).join(" ");
 
 describe("a PC's hardware", () => {
   it("is emulated by default, with two cores and 4 GiB", () => {
@@ -29,7 +31,7 @@ describe("a PC's hardware", () => {
       { kind: "ahci", file: "one.raw" },
       { kind: "nvme-4k", file: "two.raw" },
     ] as const;
-    const command = qemuCommand({ ...PC, disks, cdrom: "a.iso", stick: "stick.img" }, {});
+    const command = qemuCommand({ ...PC, disks, cdrom: "a.iso", stick: "stick.img" });
     expect(command.join(" ")).not.to.include(PC.disk);
     expect(
       command.flatMap((argument) => /^([\w-]+),.*bootindex=(\d)/.exec(argument)?.slice(1).join(" ") ?? []),
@@ -38,20 +40,17 @@ describe("a PC's hardware", () => {
 
   it("boots from the network before its disk, with a boot ROM only under a BIOS", () => {
     const nicOf = (hardware: Partial<Hardware>) =>
-      qemuCommand({ ...PC, ...hardware }, {}).find((argument) => argument.startsWith("virtio-net"));
+      qemuCommand({ ...PC, ...hardware }).find((argument) => argument.startsWith("virtio-net"));
     expect(nicOf({ first: "network" })).to.match(/,bootindex=0$/);
     expect(nicOf({ first: "network", firmware: "uefi" })).to.match(/,bootindex=0,romfile=$/);
     expect(nicOf({})).not.to.include("bootindex");
   });
 
   it("is emulated as an ARM64 PC, even if x86 PCs use KVM", () => {
-    const command = qemuCommand({ ...PC, firmware: "arm64" }, { CLUSTER_OS_VM_ACCEL: "kvm" }).join(" ");
+    const command = qemuCommand({ ...PC, firmware: "arm64", size: { ...PC.size, accelerator: "kvm" } }).join(
+      " ",
+    );
     expect(command).to.match(/^qemu-system-aarch64 .*AAVMF_CODE.* -accel tcg\S* -cpu max,pauth=off/);
-  });
-
-  it("has a keyboard for letters, digits and spaces", () => {
-    expect(keysFor("Ok 2")).to.deep.equal([["shift", "o"], ["k"], ["spc"], ["2"], ["ret"]]);
-    expect(() => keysFor("?")).to.throw("cannot type");
   });
 
   it("rejects an unknown accelerator", () => {

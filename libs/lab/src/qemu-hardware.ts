@@ -1,5 +1,6 @@
-import { EMULATED_CPU, EMULATOR, machineSizeFrom, type LanPort } from "@cluster-os/lab";
-import { cdromArguments, diskArguments, type PcDisk } from "./disks.ts";
+import type { MachineSize } from "./artifacts.ts";
+import { cdromArguments, diskArguments, type PcDisk } from "./qemu-disks.ts";
+import { EMULATED_CPU, EMULATOR, labMachineArguments, type LabMachine } from "./qemu.ts";
 
 /** Each UEFI firmware and its initial variables. Those of `secure-boot` have Microsoft's keys, as in a PC from a shop. */
 export const UEFI = {
@@ -29,6 +30,14 @@ const ARM64_CPU = "max,pauth=off,sve=off,sme=off,lpa2=off";
 /** The QEMU device ID of the stick. */
 export const STICK_DEVICE = "stick";
 
+/** Where an emulator connects to the LAN. */
+export interface LanPort {
+  /** A command prefix that enters the port's network namespace. */
+  readonly enter: readonly string[];
+  readonly tap: string;
+  readonly mac: string;
+}
+
 export interface Media {
   /** A raw image that is plugged in as a USB mass storage device. */
   readonly stick?: string;
@@ -46,47 +55,55 @@ export interface Media {
 
 export interface Hardware extends Media {
   readonly name: string;
+  readonly size: MachineSize;
   readonly port: LanPort;
+  readonly labMachine?: LabMachine;
   /** A qcow2 image. */
   readonly disk: string;
   readonly firmware: Firmware;
   /** The file with the UEFI variables. A BIOS ignores it. */
-  readonly variables: string;
+  readonly variables?: string;
   readonly serialLog: string;
   readonly qmpSocket: string;
 }
 
-/** The QEMU command for a PC that boots from its own firmware. `env` sets its size, as for the lab's virtual machines. */
-export function qemuCommand(hardware: Hardware, env: NodeJS.ProcessEnv): readonly string[] {
-  const { name, port, disk, disks, cdrom, firmware, serialLog, qmpSocket, stick, first, seed, clock } =
+/** The QEMU command for a lab's VM, or for a PC that boots from its own firmware. */
+export function qemuCommand(hardware: Hardware): readonly string[] {
+  const { name, port, disk, disks, cdrom, labMachine, serialLog, qmpSocket, stick, first, seed, clock } =
     hardware;
   return [
     ...board(hardware),
     ...["-name", name, "-nodefaults", "-no-user-config"],
-    ...cpuAndMemory(firmware, env),
+    ...cpuAndMemory(hardware),
     ...["-display", "none", "-qmp", `unix:${qmpSocket},server=on,wait=off`],
     ...["-chardev", `file,id=serial,path=${serialLog},append=on`, "-serial", "chardev:serial"],
     ...(disks === undefined ? virtioDisk(disk, name) : diskArguments(disks)),
     ...(cdrom === undefined ? [] : cdromArguments(cdrom)),
     ...["-netdev", `tap,id=lan,ifname=${port.tap},script=no,downscript=no`],
     ...["-device", nicDevice(hardware)],
-    ...["-device", "virtio-rng-pci", "-device", "qemu-xhci"],
+    ...["-device", "virtio-rng-pci"],
+    ...(labMachine === undefined ? ["-device", "qemu-xhci"] : labMachineArguments(name, labMachine)),
     ...(stick === undefined ? [] : usbStick(stick, first === "stick" ? 0 : (disks?.length ?? 1) + 1)),
     ...(seed === undefined ? [] : ["-drive", `if=virtio,file=${seed},format=raw,readonly=on`]),
     ...(clock === undefined ? [] : ["-rtc", `base=${clock.toISOString().slice(0, 19)}`]),
   ];
 }
 
-function cpuAndMemory(firmware: Firmware, env: NodeJS.ProcessEnv): readonly string[] {
-  const { accelerator, processors, memoryMib } = machineSizeFrom({
-    ...env,
-    CLUSTER_OS_VM_MEMORY: env["CLUSTER_OS_VM_MEMORY"] || "4096",
-  });
+function cpuAndMemory({ firmware, size, labMachine }: Hardware): readonly string[] {
+  const { accelerator, processors, threads, memoryMib } = size;
+  // The emulator can show hyper-threads only on an Intel CPU.
+  const labCpu = threads === undefined ? EMULATED_CPU : `${EMULATED_CPU},vendor=GenuineIntel`;
+  const pcCpu = firmware === "arm64" ? ARM64_CPU : PC_CPU;
   return [
     ...(accelerator === "kvm" && firmware !== "arm64"
       ? ["-accel", "kvm", "-cpu", "host"]
-      : ["-accel", EMULATOR, "-cpu", firmware === "arm64" ? ARM64_CPU : PC_CPU]),
-    ...["-smp", String(processors), "-m", String(memoryMib)],
+      : ["-accel", EMULATOR, "-cpu", labMachine === undefined ? pcCpu : labCpu]),
+    ...[
+      "-smp",
+      `${processors}${threads === undefined ? "" : `,threads=${threads}`}`,
+      "-m",
+      String(memoryMib),
+    ],
   ];
 }
 

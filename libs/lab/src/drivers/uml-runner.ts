@@ -1,0 +1,35 @@
+import { readFile } from "node:fs/promises";
+import type { UmlSpec } from "../state.ts";
+import { cpusOf, HOST_LINK, LAN_LINK, umlCommand } from "../uml.ts";
+import { startAndWait } from "./daemon.ts";
+import type { GuestRunner } from "./guest-driver.ts";
+import { bridgeToFabric, enterNamespace, ip } from "./ip.ts";
+
+export function umlRunner(spec: UmlSpec): GuestRunner {
+  return {
+    program: "kernel",
+    diskFile: "disk.cow",
+    sshAddress: () => ({ host: `${HOST_LINK.guestAddress}%${HOST_LINK.host}`, port: 22 }),
+    async start({ number, name, paths: { seed, journal, log }, disk }) {
+      await createLinks(name);
+      const allowed = /^Cpus_allowed_list:\s*(\S+)/m.exec(await readFile("/proc/self/status", "utf8"))?.[1];
+      const cpus = cpusOf(number, spec.processors, allowed ?? "0");
+      const argv = [...enterNamespace(name), ...umlCommand({ name, spec, disk, seed, journal, cpus })];
+      const isBooting = async (): Promise<boolean> => (await readFile(log, "utf8")).includes("Linux version");
+      return startAndWait(`the kernel of m${number}`, argv, log, isBooting);
+    },
+  };
+}
+
+async function createLinks(namespace: string): Promise<void> {
+  const run = (...args: readonly string[]): Promise<string> => ip(["-n", namespace, ...args]);
+  for (const { guest, host } of [LAN_LINK, HOST_LINK]) {
+    await run("link", "add", guest, "type", "veth", "peer", "name", host);
+    for (const link of [guest, host]) {
+      await run("link", "set", link, "addrgenmode", "none");
+      await run("link", "set", link, "up");
+    }
+  }
+  await run("address", "add", `${HOST_LINK.hostAddress}/64`, "dev", HOST_LINK.host, "nodad");
+  await bridgeToFabric(namespace, LAN_LINK.host);
+}
