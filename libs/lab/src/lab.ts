@@ -88,7 +88,7 @@ export class Lab {
   }
 
   /**
-   * Boots the machines of a new lab. Resolves when each one accepts commands, without waiting for its units. Throws LabError
+   * Boots the machines of a new lab. Resolves when each one is powered on, without waiting for its units. Throws LabError
    * if the lab is already up or the host cannot run it. A failed attempt leaves only the log that the error names.
    */
   async up(options: UpOptions): Promise<readonly Machine[]> {
@@ -125,8 +125,6 @@ export class Lab {
     const numbers = Array.from({ length: options.nodes }, (_, index) => index + 1);
     await this.#boot(lab, numbers, options, step);
     await this.#store.writeLab({ ...lab, phase: "up" });
-    // A guest that does not boot stays, with its console log.
-    for (const number of numbers) await this.#driver(lab).waitReachable?.(number);
     return this.machines();
   }
 
