@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from "node:crypto";
-import { mkdirSync, symlinkSync, truncateSync, utimesSync } from "node:fs";
+import { lchownSync, mkdirSync, rmSync, symlinkSync, truncateSync, utimesSync } from "node:fs";
 import { dirname } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
@@ -44,6 +44,36 @@ describe("env: local files", function () {
     file("setup.py", "other");
     expect(await find(".")).not.to.include({ sha256 });
   });
+
+  for (const [replaced, target] of Object.entries({
+    "tool/pkg/a.py": "private/a.py",
+    "tool/pkg": "private",
+  })) {
+    it(`does not send what a link leads to that replaces ${replaced} after the check`, async () => {
+      write("tool/setup.py", "tool/pkg/a.py", "private/a.py");
+      file("private/a.py", "root");
+      const { open } = await find("tool");
+      rmSync(file(replaced), { recursive: true });
+      symlinkSync(file(target), file(replaced));
+      expect((await execa("tar", ["-xzO"], { input: open() })).stdout).to.equal("texttext");
+    });
+  }
+
+  for (const [line, name] of Object.entries({
+    "./a.whl": "a.whl",
+    "./tool": "tool",
+    "-r more.txt": "more.txt",
+  })) {
+    it(`follows a user's link in ${line} only to that user's files`, async () => {
+      write("private/a.whl", "private/tool/setup.py", "private/more.txt");
+      symlinkSync(`private/${name}`, file(name));
+      lchownSync(file(name), 2001, 2001);
+      const create = async () => (await type(`env create a -f ${file("a.txt", line)}`)).stderr;
+      expect(await create()).to.include("which that user does not own");
+      lchownSync(file(`private/${name}`), 2001, 2001);
+      expect(await create()).to.include("Including");
+    });
+  }
 
   for (const [line, message] of Object.entries({
     "./home": "no wheel, source archive, or directory with a pyproject.toml",

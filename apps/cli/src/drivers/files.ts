@@ -1,6 +1,9 @@
-import { createReadStream } from "node:fs";
+import { constants } from "node:fs";
+import { open } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
+import { openWithoutLinks } from "@cluster-os/std/drivers";
 import { CommandError } from "../command.ts";
+import { resolveOwnedLinks } from "./links.ts";
 
 const REASONS: Readonly<Record<string, readonly [reason: string, hint: string]>> = {
   ENOENT: ["there is no such file", "check the name; Windows may have added a hidden .txt to it"],
@@ -11,7 +14,16 @@ const REASONS: Readonly<Record<string, readonly [reason: string, hint: string]>>
 /** Reads at most `maxBytes` from the start of a file, a pipe or a device. "-" is standard input. */
 export async function readFileStart(path: string, maxBytes: number): Promise<Uint8Array> {
   try {
-    return await (path === "-" ? readInput(maxBytes) : buffer(createReadStream(path, { end: maxBytes - 1 })));
+    if (path === "-") return await readInput(maxBytes);
+    // The links to a process's descriptors cannot be resolved by name.
+    const checksLinks =
+      process.platform === "linux" &&
+      process.getuid?.() === 0 &&
+      !/^\/(dev\/stdin|(dev|proc\/\w+)\/fd\/\d+)$/.test(path);
+    const file = await (checksLinks
+      ? openWithoutLinks(await resolveOwnedLinks(path), constants.O_RDONLY)
+      : open(path));
+    return await buffer(file.createReadStream({ end: maxBytes - 1 }));
   } catch (cause) {
     const { code = "", message } = cause as NodeJS.ErrnoException;
     const [reason = message, hint] = REASONS[code] ?? [];

@@ -1,6 +1,13 @@
 /** Code with side effects: clocks, randomness, files, timers and logging. Pure cores do not import it. */
 export { readArguments } from "./arguments.ts";
 export * from "./files.ts";
+export {
+  descriptorPath,
+  makeDirectoryWithoutLinks,
+  openDirectoryWithoutLinks,
+  openFileWithoutLinks,
+  openWithoutLinks,
+} from "./no-links.ts";
 export { readPackageVersion } from "./package-version.ts";
 export { generateSharedTlsKey } from "./self-signed.ts";
 export { onShutdown } from "./shutdown.ts";

@@ -1,6 +1,6 @@
 /** `env build`: runs environment-builder on this computer and packs its output. */
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, rename, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, open, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import {
   EnvironmentBuildEvent,
@@ -8,6 +8,7 @@ import {
   type EnvironmentBuildRequest,
   type EnvironmentManifest,
 } from "@cluster-os/api";
+import { descriptorPath } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { parseWords } from "../../arguments.ts";
 import { CommandError, UsageError, type Context } from "../../command.ts";
@@ -54,21 +55,23 @@ export async function build(args: readonly string[], context: Context): Promise<
 async function buildBundle(build: Build): Promise<EnvironmentManifest> {
   const partial = `${build.path}.part`;
   const leftovers: string[] = [];
+  let isCreated = false;
   // Ctrl-C must not leave gigabytes behind.
   const interrupt = new AbortController();
   const abort = (): void => interrupt.abort();
   process.once("SIGINT", abort).once("SIGTERM", abort);
   try {
-    // Finds a destination that is not writable before the build.
-    await writeFile(partial, "");
-    leftovers.push(partial);
+    // Finds a destination that is not writable before the build. The directory's owner may put a link there at any time.
+    await rm(partial, { force: true });
+    await using file = await open(partial, "wx");
+    isCreated = true;
     // /tmp is often in memory.
     const directory = await mkdtemp(resolve(process.env["TMPDIR"] || "/var/tmp", "cluster-os-env-"));
     leftovers.push(directory);
     const out = await runBuilder(build, directory, interrupt.signal);
     build.report("Writing", build.path);
-    await writeBundle(partial, build.name, out);
-    const { manifest } = await readBundle(partial);
+    await writeBundle(descriptorPath(file), build.name, out);
+    const { manifest } = await readBundle(descriptorPath(file));
     await rename(partial, build.path);
     return manifest;
   } catch (cause) {
@@ -79,6 +82,7 @@ async function buildBundle(build: Build): Promise<EnvironmentManifest> {
     });
   } finally {
     process.off("SIGINT", abort).off("SIGTERM", abort);
+    if (isCreated) await rm(partial, { force: true });
     for (const path of leftovers) await rm(path, { recursive: true, force: true, maxRetries: 3 });
   }
 }

@@ -1,9 +1,9 @@
 /** Chooses the files of a Python project that are sent. It runs no git, which would obey the directory's configuration as root. */
 import { existsSync } from "node:fs";
-import { lstat, readdir, readFile, realpath } from "node:fs/promises";
+import { lstat, readdir, realpath } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
+import { openFileWithoutLinks } from "@cluster-os/std/drivers";
 import ignore, { type Ignore } from "ignore";
-import { readFileStart } from "../../drivers/files.ts";
 
 const MAX_ENTRIES = 50_000;
 const NEVER_SENT = ignore().add([
@@ -30,9 +30,9 @@ interface Rules {
 }
 
 /** Paths are relative to the project's directory. */
-interface Project {
-  /** With their sizes. */
-  readonly files: Map<string, number>;
+export interface Project {
+  /** With their sizes, and the file to read: itself, or the target of a link. */
+  readonly files: Map<string, { readonly size: number; readonly source: string }>;
   readonly leftOut: string[];
 }
 
@@ -52,16 +52,17 @@ export async function listProject(root: string): Promise<Project> {
         leftOut.push(name);
       else if (found.isSymbolicLink()) links.push(name);
       else if (found.isDirectory() && !isEnvironment(path)) await walk(path, rules);
-      else if (found.isFile() && !(await hasPrivateKey(path))) files.set(name, found.size);
+      else if (found.isFile() && !(await hasPrivateKey(path)))
+        files.set(name, { size: found.size, source: name });
       else leftOut.push(name);
     }
   };
   await walk(root, await rulesAbove(root));
   // A link is sent as a copy, and only if its target is sent too.
   for (const name of links) {
-    const size = files.get(relative(root, await realpath(join(root, name)).catch(() => root)));
-    if (size === undefined) leftOut.push(name);
-    else files.set(name, size);
+    const target = files.get(relative(root, await realpath(join(root, name)).catch(() => root)));
+    if (target === undefined) leftOut.push(name);
+    else files.set(name, target);
   }
   return { files, leftOut: leftOut.filter((name) => !name.endsWith("__pycache__")) };
 }
@@ -69,8 +70,13 @@ export async function listProject(root: string): Promise<Project> {
 async function rulesIn(directory: string): Promise<Rules[]> {
   const rules: Rules[] = [];
   for (const path of [".git/info/exclude", ".gitignore"].map((name) => join(directory, name))) {
-    if ((await lstat(path).catch(() => undefined))?.isFile())
-      rules.push({ directory, patterns: ignore({ ignorecase: false }).add(await readFile(path, "utf8")) });
+    await using file = await openFileWithoutLinks(path).catch((error: NodeJS.ErrnoException) => {
+      // Without the rules of an unreadable file, too much would be sent.
+      if (error.code === "EACCES" || error.code === "EIO") throw error;
+      return undefined;
+    });
+    if (file)
+      rules.push({ directory, patterns: ignore({ ignorecase: false }).add(await file.readFile("utf8")) });
   }
   return rules;
 }
@@ -96,5 +102,7 @@ function isEnvironment(directory: string): boolean {
 }
 
 async function hasPrivateKey(path: string): Promise<boolean> {
-  return PRIVATE_KEY.test(Buffer.from(await readFileStart(path, 16_384)).toString("latin1"));
+  await using file = await openFileWithoutLinks(path);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(16_384));
+  return PRIVATE_KEY.test(buffer.toString("latin1", 0, bytesRead));
 }
