@@ -1,5 +1,7 @@
+import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NetbootStatus } from "@cluster-os/api";
@@ -8,6 +10,7 @@ import { describeError } from "@cluster-os/std";
 import { expect } from "chai";
 import { readImage, readPackages } from "../src/netboot/files.ts";
 import { lansOf, type NetbootHost } from "../src/netboot/host.ts";
+import { createHttpServer, openRoutes } from "../src/netboot/http.ts";
 import { Offer, offerPath, readJson, reportPath } from "../src/netboot/offer.ts";
 import { FIELD_KINDS, renderPublicConfig } from "../src/netboot/public-config.ts";
 import { withSighting } from "../src/netboot/sightings.ts";
@@ -66,7 +69,12 @@ describe("cluster-os netboot", () => {
     work = await mkdtemp(join(tmpdir(), "netboot-"));
     [events, isActive] = [[], false];
     for (const name of ["dnsmasq", "undionly.kpxe", "snponly.efi"]) await writeFile(join(work, name), "");
+    const digests: Record<string, string> = {};
     host = {
+      digests: () => Promise.resolve({ ...digests }),
+      recordDigest: (set, digest) => Promise.resolve(void (digests[set] = digest)),
+      conflictingServices: () => Promise.resolve([]),
+      isServer: () => Promise.resolve(true),
       version: "2",
       run: join(work, "run"),
       state: join(work, "state"),
@@ -205,7 +213,7 @@ describe("cluster-os netboot", () => {
     });
     await begin();
     expect(await readStatus(host, NOW)).to.deep.include({ version: "2", warnings: [] });
-    const index = readPackages(readJson(offerPath(host.run), Offer)?.packagesDirectory ?? "");
+    const index = await readPackages(readJson(offerPath(host.run), Offer)?.packagesDirectory ?? "");
     expect(index?.packages.map(({ file }) => file)).to.deep.equal(["cluster-os.deb", "libc6.deb"]);
     await writeImage(host.localImage, { release: "3" });
     await begin();
@@ -244,6 +252,104 @@ describe("cluster-os netboot", () => {
         expect(await readImage(shared("live"))).to.include({ builtAt: builtAt < 7 ? 5 : 7 });
         expect(await readdir(join(host.localImage, ".."))).to.deep.equal([]);
       }
+    });
+  });
+
+  it("refuses to start while a Service has one of its ports", async () => {
+    await writeImage(host.localImage);
+    const conflictingServices = () => Promise.resolve(["user-ada/tftp (69/udp)"]);
+    expect(await failure(begin({ conflictingServices }))).to.include("user-ada/tftp (69/udp)");
+    expect(events).to.deep.equal([]);
+  });
+
+  describe("with shared storage that other nodes can change", () => {
+    const worker = { isServer: () => Promise.resolve(false) };
+    const link = async (name: string, target: string): Promise<void> => {
+      await rm(shared(name), { recursive: true });
+      await symlink(join(work, target), shared(name));
+    };
+
+    beforeEach(async () => {
+      await writeImage(host.localImage, { release: "1" });
+      await writeBundle(host.bundles, "2", { "cluster-os": "2" });
+      await moveToShared(host);
+      await mkdir(join(work, "private"));
+      await writeFile(join(work, "private/key"), "secret");
+    });
+
+    it("does not offer the target of a link", async () => {
+      await link("live/vmlinuz", "private/key");
+      expect(await failure(begin())).to.include("no installer to offer");
+    });
+
+    for (const [name, target] of Object.entries({ lock: "private/key", ".": "private" })) {
+      it(`does not write through a link at "${name}"`, async () => {
+        await link(name, target);
+        const result = await failure(moveToShared(host));
+        expect(await readFile(join(work, "private/key"), "utf8")).to.equal("secret");
+        expect(await readdir(join(work, "private"))).to.deep.equal(["key"]);
+        expect(result).to.include(shared(name));
+      });
+    }
+
+    it("refuses a changed installer, and a server with its own copy repairs it", async () => {
+      await writeFile(shared("live/initrd.img"), "forged");
+      expect(await failure(begin())).to.include("has changed since a server stored it");
+      await writeImage(host.localImage);
+      await moveToShared(host);
+      await begin(worker);
+      expect((await readStatus(host, NOW)).source).to.equal("shared");
+    });
+
+    it("takes changed packages from its own bundle instead", async () => {
+      await writeFile(shared("packages/cluster-os.deb"), "forged");
+      await begin();
+      expect(readJson(offerPath(host.run), Offer)?.packagesDirectory).to.equal(join(host.state, "packages"));
+    });
+
+    it("sends nothing of a file that changes during the offer", async () => {
+      await begin();
+      const routes = await openRoutes(readJson(offerPath(host.run), Offer)!);
+      await using server = createHttpServer(routes, () => undefined).listen(0, "127.0.0.1");
+      await once(server, "listening");
+      const get = (path: string) =>
+        fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/${path}`).then(
+          (reply) => reply.text(),
+          () => "aborted",
+        );
+      for (const [path, content] of Object.entries({
+        "live/vmlinuz": "kernel",
+        "packages/cluster-os.deb": "cluster-os",
+      })) {
+        expect(await get(path)).to.equal(content);
+        await writeFile(shared(path), content.toUpperCase());
+        expect(await get(path)).to.equal("aborted");
+      }
+      for (const route of routes.values()) if ("close" in route) await route.close();
+    });
+
+    it("offers an installer that 0.2.0 stored once the administrator has imported it", async () => {
+      const unrecorded = { digests: () => Promise.resolve({}) };
+      await writeImage(shared("live"), { builtAt: 7 });
+      expect(await failure(begin(unrecorded))).to.include(`FILE can be ${shared("live")}`);
+      await begin(unrecorded, shared("live"));
+      expect(await failure(begin(worker))).to.equal("no error");
+    });
+
+    it("lets a worker delete its copy of the stored installer, but not store another", async () => {
+      for (const builtAt of [1, 2]) {
+        await writeImage(host.localImage, { builtAt });
+        await moveToShared({ ...host, ...worker });
+        expect(existsSync(host.localImage)).to.equal(builtAt === 2);
+      }
+      expect(await readImage(shared("live"))).to.include({ builtAt: 1 });
+    });
+
+    it("offers only its own copy while the Kubernetes API is down", async () => {
+      const down = () => Promise.reject(new Error("no response"));
+      await writeImage(host.localImage, { builtAt: 0 });
+      await begin({ digests: down, conflictingServices: down });
+      expect((await readStatus(host, NOW)).source).to.equal("local");
     });
   });
 

@@ -20,6 +20,9 @@ export const NETBOOT_STATE_DIRECTORY = "/var/lib/cluster-os/netboot";
 /** Where bootstrap keeps the last upgrade bundle. */
 export const NETBOOT_BUNDLES_DIRECTORY = "/var/lib/cluster-os/releases";
 
+/** The ConfigMap with the digests of the files in shared storage. Servers write it, and all nodes read it. */
+export const NETBOOT_DIGESTS_CONFIG_MAP = "netboot-digests";
+
 /** The name of the file in the state directory that shows that a bundle's packages need no more copying. */
 export function netbootBundleMarker(bundle: string, installedVersion: string): string {
   return `${bundle}-${installedVersion}.stored`;

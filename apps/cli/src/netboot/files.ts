@@ -1,13 +1,13 @@
 /** The two sets of files that network boot serves: the stick's /live directory, and the packages of an upgrade bundle. */
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
-import { mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
-import { join } from "node:path";
-import { writeFileAtomic } from "@cluster-os/std/drivers";
+import { open, readdir, rename } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { json } from "node:stream/consumers";
+import { descriptorPath, makeDirectoryWithoutLinks, openFileWithoutLinks } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { z } from "zod";
 import { CommandError } from "../command.ts";
-import { readJson } from "./offer.ts";
+import { chunksOf, directoryDigest } from "./digests.ts";
 
 const SQUASHFS = "filesystem.squashfs";
 export const IMAGE_FILES = [
@@ -19,6 +19,7 @@ export const IMAGE_FILES = [
   SQUASHFS,
 ];
 export const PACKAGE_INDEX = "packages.json";
+const MAX_INDEX_BYTES = 1 << 20;
 
 const Sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const Version = z.string().regex(/^\d[A-Za-z0-9.+~-]{0,63}$/);
@@ -63,28 +64,31 @@ export class DamagedError extends CommandError {}
 
 /** Checks that an image is complete, but not its checksum. Returns why it cannot be served if it is not. */
 export async function readImage(directory: string): Promise<Image | string> {
-  const manifest = readJson(join(directory, "filesystem.json"), ImageManifest);
+  const manifest = await readIndex(join(directory, "filesystem.json"), ImageManifest);
   if (!manifest) return "it has no valid live/filesystem.json";
   const sizes = new Map<string, number>();
   for (const name of IMAGE_FILES) {
-    const file = await stat(join(directory, name)).catch(() => undefined);
-    if (!file?.isFile() || file.size === 0)
+    await using file = await openFileWithoutLinks(join(directory, name)).catch(() => undefined);
+    const size = (await file?.stat())?.size ?? 0;
+    if (size === 0)
       return name === "boot.ipxe" ? "its release has no network boot" : `live/${name} is missing`;
-    sizes.set(name, file.size);
+    sizes.set(name, size);
   }
   if (sizes.get(SQUASHFS) !== manifest.bytes) return `live/${SQUASHFS} has the wrong size`;
-  await using squashfs = await open(join(directory, SQUASHFS));
+  await using squashfs = await openFileWithoutLinks(join(directory, SQUASHFS));
   // The superblock has the creation time at byte 8.
   const builtAt = (await squashfs.read(Buffer.alloc(4), 0, 4, 8)).buffer.readUInt32LE();
   const bytes = [...sizes.values()].reduce((sum, size) => sum + size);
   return { directory, sha256: manifest.sha256, bytes, release: manifest.release, builtAt };
 }
 
-export function copyImage(image: Image, target: string): Promise<void> {
-  return replaceDirectory(target, async (draft) => {
+/** Returns the digest of the copy. */
+export function copyImage(image: Image, target: string): Promise<string> {
+  return replaceDirectory(target, async (add) => {
     for (const name of IMAGE_FILES) {
-      const source = () => createReadStream(join(image.directory, name), { highWaterMark: 4 << 20 });
-      const sha256 = await write(source, join(draft, name));
+      await using file = await openFileWithoutLinks(join(image.directory, name));
+      const { size } = await file.stat();
+      const sha256 = await add(name, () => chunksOf(file, size));
       if (name === SQUASHFS && sha256 !== image.sha256)
         throw new DamagedError(`the installer's ${SQUASHFS} has a wrong checksum`, {
           hint: "download the stick's image again, and pass it with --from",
@@ -93,8 +97,22 @@ export function copyImage(image: Image, target: string): Promise<void> {
   });
 }
 
-export function readPackages(directory: string): PackageIndex | undefined {
-  return readJson(join(directory, PACKAGE_INDEX), PackageIndex);
+export function readPackages(directory: string): Promise<PackageIndex | undefined> {
+  return readIndex(join(directory, PACKAGE_INDEX), PackageIndex);
+}
+
+export function packageNames(index: PackageIndex | undefined): string[] {
+  return [PACKAGE_INDEX, ...(index?.packages.map(({ file }) => file) ?? [])];
+}
+
+/** Undefined if the file is missing or invalid. */
+async function readIndex<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  try {
+    await using file = await openFileWithoutLinks(path);
+    return schema.parse(await json(chunksOf(file, Math.min((await file.stat()).size, MAX_INDEX_BYTES))));
+  } catch {
+    return undefined;
+  }
 }
 
 export interface BundlePackages {
@@ -130,15 +148,16 @@ export async function packagesOfBundle(
     : undefined;
 }
 
-export function extractPackages({ bundle, index }: BundlePackages, target: string): Promise<void> {
-  return replaceDirectory(target, async (draft) => {
+/** Returns the digest of the directory. */
+export function extractPackages({ bundle, index }: BundlePackages, target: string): Promise<string> {
+  return replaceDirectory(target, async (add) => {
     for (const { file, sha256 } of index.packages) {
       const source = () =>
         execa("tar", extracting(bundle, file), { buffer: false, reject: false, stderr: "ignore" }).stdout;
-      if ((await write(source, join(draft, file))) !== sha256)
+      if ((await add(file, source)) !== sha256)
         throw new DamagedError(`${file} in ${bundle} has a wrong checksum`, { hint: "remove that bundle" });
     }
-    await writeFileAtomic(join(draft, PACKAGE_INDEX), JSON.stringify(index), { mode: 0o600 });
+    await add(PACKAGE_INDEX, () => [Buffer.from(JSON.stringify(index))]);
   });
 }
 
@@ -146,9 +165,11 @@ function extracting(bundle: string, member: string): string[] {
   return ["--extract", "--to-stdout", "--occurrence", "--force-local", `--file=${bundle}`, member];
 }
 
+type Source = () => AsyncIterable<Buffer> | Iterable<Buffer>;
+
 /** Writes and flushes a file, and returns its SHA-256. The source is opened late, because unread output of a process is lost. */
-async function write(source: () => AsyncIterable<Buffer>, path: string): Promise<string> {
-  await using file = await open(path, "w", 0o600);
+async function write(source: Source, path: string): Promise<string> {
+  await using file = await open(path, "wx", 0o600);
   const hash = createHash("sha256");
   for await (const chunk of source()) {
     hash.update(chunk);
@@ -159,27 +180,42 @@ async function write(source: () => AsyncIterable<Buffer>, path: string): Promise
 }
 
 /** After a crash, `target` is complete or absent. The caller must hold the lock of its directory. */
-async function replaceDirectory(target: string, fill: (draft: string) => Promise<void>): Promise<void> {
-  const draft = `${target}.draft`;
-  await rm(draft, { recursive: true, force: true });
-  await mkdir(draft, { recursive: true, mode: 0o700 });
+async function replaceDirectory(
+  target: string,
+  fill: (add: (name: string, source: Source) => Promise<string>) => Promise<void>,
+): Promise<string> {
+  await using parent = await makeDirectoryWithoutLinks(dirname(target), 0o700);
+  const pinned = join(descriptorPath(parent), basename(target));
+  const draft = `${pinned}.draft`;
+  const sums = new Map<string, string>();
+  await removeTree(draft);
   try {
-    await fill(draft);
-    await removeDirectory(target);
-    await rename(draft, target);
-    await using parent = await open(join(target, ".."));
+    await using directory = await makeDirectoryWithoutLinks(draft, 0o700);
+    await fill(async (name, source) => {
+      const sha256 = await write(source, join(descriptorPath(directory), name));
+      sums.set(name, sha256);
+      return sha256;
+    });
+    await removeDirectory(pinned);
+    await rename(draft, pinned);
     await parent.sync();
+    return directoryDigest(sums);
   } finally {
-    await rm(draft, { recursive: true, force: true });
+    await removeTree(draft);
   }
+}
+
+/** Unlike Node.js, rm does not follow a link that replaces a directory meanwhile. */
+async function removeTree(path: string): Promise<void> {
+  await execa("rm", ["-rf", "--", path]);
 }
 
 /** Renames it first, so that no reader finds a part of it. */
 export async function removeDirectory(directory: string): Promise<void> {
   const old = `${directory}.old`;
-  await rm(old, { recursive: true, force: true });
+  await removeTree(old);
   await rename(directory, old).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "ENOENT") throw error;
   });
-  await rm(old, { recursive: true, force: true });
+  await removeTree(old);
 }

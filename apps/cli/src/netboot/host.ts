@@ -1,8 +1,8 @@
 /** The node on which `cluster-os netboot` runs. */
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { readFile, statfs } from "node:fs/promises";
 import { networkInterfaces, uptime, type NetworkInterfaceInfo } from "node:os";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import {
   NETBOOT_BUNDLES_DIRECTORY,
   NETBOOT_LOCAL_IMAGE,
@@ -22,12 +22,15 @@ import { isUnderlayInterface } from "@cluster-os/mesh/drivers";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { CommandError, type Context } from "../command.ts";
+import { ADMIN_KUBECONFIG, kubeletKubeconfig } from "../kubectl.ts";
+import { netbootCluster, type NetbootCluster } from "./cluster.ts";
 import { MEDIUM_LABELS } from "./medium.ts";
 import type { Lan } from "./offer.ts";
 
 const STORAGE_MS = 30_000;
+const API_MS = 30_000;
 
-export interface NetbootHost {
+export interface NetbootHost extends NetbootCluster {
   readonly version: string;
   readonly run: string;
   readonly state: string;
@@ -50,6 +53,7 @@ export interface NetbootHost {
   readonly config: () => Promise<ClusterConfigFile>;
   /** Undefined unless this node is a member. */
   readonly clusterId: () => Promise<string | undefined>;
+  readonly isServer: () => Promise<boolean>;
   readonly isFirewallOpen: () => Promise<boolean>;
   readonly unit: {
     readonly isActive: () => Promise<boolean>;
@@ -69,11 +73,19 @@ export function systemHost({ version, localHost, stderr }: Context): NetbootHost
     if (result.failed)
       throw new CommandError(`cannot ${verb} ${unit}: ${result.stderr}`, { log: `journalctl -u ${unit}` });
   };
+  const isServer = async (): Promise<boolean> => (await (await localHost.api()).status()).role === "server";
   return {
+    ...netbootCluster(async () =>
+      localHost.kubernetes({
+        kubeconfig: (await isServer()) ? ADMIN_KUBECONFIG : await kubeletKubeconfig(localHost),
+        timeoutMs: API_MS,
+      }),
+    ),
+    isServer,
     version,
     run: NETBOOT_RUN_DIRECTORY,
-    state: NETBOOT_STATE_DIRECTORY,
-    localImage: NETBOOT_LOCAL_IMAGE,
+    state: resolveLinks(NETBOOT_STATE_DIRECTORY),
+    localImage: resolveLinks(NETBOOT_LOCAL_IMAGE),
     bundles: NETBOOT_BUNDLES_DIRECTORY,
     loaders: "/usr/lib/ipxe",
     dnsmasq: "/usr/sbin/dnsmasq",
@@ -109,6 +121,11 @@ export function systemHost({ version, localHost, stderr }: Context): NetbootHost
       },
     },
   };
+}
+
+/** The files are opened without following links, but an administrator may have moved a local directory with one. */
+function resolveLinks(path: string): string {
+  return existsSync(path) ? realpathSync(path) : join(resolveLinks(dirname(path)), basename(path));
 }
 
 /** The first IPv4 address of each LAN interface, without link-local and floating ones. */

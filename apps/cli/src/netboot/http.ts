@@ -1,36 +1,59 @@
 /** The read-only HTTP server of network boot. A request only selects from a table, and never names a file. */
-import { open, readFile, type FileHandle } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
+import { openFileWithoutLinks } from "@cluster-os/std/drivers";
+import { chunksOf, type VerifiedFiles } from "./digests.ts";
 import { serverUrl } from "./dnsmasq.ts";
-import { IMAGE_FILES, PACKAGE_INDEX, readPackages } from "./files.ts";
+import { IMAGE_FILES, PACKAGE_INDEX, packageNames, readPackages } from "./files.ts";
 import type { Offer } from "./offer.ts";
 
-const CHUNK_BYTES = 1 << 20;
 const MAX_CONNECTIONS = 128;
 const IDLE_MS = 300_000;
 
-type Content = { readonly file: FileHandle; readonly bytes: number } | ((address: string) => string);
+interface OpenFile {
+  readonly bytes: number;
+  readonly read: () => AsyncIterable<Buffer>;
+  readonly close: () => Promise<void>;
+}
+type Content = OpenFile | ((address: string) => string);
 export type Routes = ReadonlyMap<string, Content>;
 export type Progress = (client: string, path: string, isComplete: boolean) => void;
 
 /** Opens everything that is served, so that the server needs no access to any directory afterwards. */
-export async function openRoutes({ imageDirectory, packagesDirectory, config }: Offer): Promise<Routes> {
+export async function openRoutes({
+  imageDirectory,
+  imageFiles,
+  packagesDirectory,
+  packageFiles,
+  config,
+}: Offer): Promise<Routes> {
   const routes = new Map<string, Content>([["/cluster-os.yaml", () => config]]);
-  const add = async (path: string, directory: string, name: string): Promise<void> => {
-    const file = await open(join(directory, name));
-    routes.set(path, { file, bytes: (await file.stat()).size });
-  };
-  const script = await readFile(join(imageDirectory, "boot.ipxe"), "utf8");
+  const boot = await openFile(imageDirectory, "boot.ipxe", imageFiles);
+  const script = await text(boot.read()).finally(boot.close);
   routes.set("/live/boot.ipxe", (address) => script.replaceAll("@SERVER@", serverUrl(address)));
   for (const name of IMAGE_FILES)
-    if (!routes.has(`/live/${name}`)) await add(`/live/${name}`, imageDirectory, name);
+    if (!routes.has(`/live/${name}`))
+      routes.set(`/live/${name}`, await openFile(imageDirectory, name, imageFiles));
   if (packagesDirectory === undefined) return routes;
-  await add(`/${PACKAGE_INDEX}`, packagesDirectory, PACKAGE_INDEX);
-  for (const { file } of readPackages(packagesDirectory)?.packages ?? [])
-    await add(`/packages/${encodeURIComponent(file)}`, packagesDirectory, file);
+  for (const name of packageFiles
+    ? Object.keys(packageFiles)
+    : packageNames(await readPackages(packagesDirectory))) {
+    const path = name === PACKAGE_INDEX ? `/${name}` : `/packages/${encodeURIComponent(name)}`;
+    routes.set(path, await openFile(packagesDirectory, name, packageFiles));
+  }
   return routes;
+}
+
+async function openFile(
+  directory: string,
+  name: string,
+  verified: VerifiedFiles | undefined,
+): Promise<OpenFile> {
+  const file = await openFileWithoutLinks(join(directory, name));
+  const bytes = verified?.[name]?.bytes ?? (await file.stat()).size;
+  return { bytes, read: () => chunksOf(file, bytes, verified?.[name]?.chunks), close: () => file.close() };
 }
 
 export function createHttpServer(routes: Routes, progress: Progress): Server {
@@ -59,17 +82,6 @@ async function respond(
   });
   if (method === "HEAD") return void response.end();
   progress(remoteAddress, url, false);
-  await pipeline(Buffer.isBuffer(body) ? [body] : chunksOf(body.file, body.bytes), response);
+  await pipeline(Buffer.isBuffer(body) ? [body] : body.read(), response);
   progress(remoteAddress, url, true);
-}
-
-/** Reads by position, because all clients share the handle. */
-async function* chunksOf(file: FileHandle, bytes: number): AsyncGenerator<Buffer> {
-  for (let position = 0; position < bytes;) {
-    const chunk = Buffer.allocUnsafeSlow(Math.min(CHUNK_BYTES, bytes - position));
-    const { bytesRead } = await file.read(chunk, 0, chunk.length, position);
-    if (bytesRead === 0) throw new Error("the file has become shorter");
-    position += bytesRead;
-    yield chunk.subarray(0, bytesRead);
-  }
 }

@@ -1,6 +1,6 @@
 /** Finds the /live directory of a stick, its image or the ISO. */
 import { existsSync } from "node:fs";
-import { mkdtemp, open, rmdir, stat } from "node:fs/promises";
+import { mkdtemp, open, realpath, rmdir, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { execa } from "execa";
@@ -23,7 +23,7 @@ export async function withMedium<T>(source: string, use: (image: Image) => Promi
   };
   const found = await stat(path).catch(() => undefined);
   if (!found) throw reject("it does not exist");
-  if (found.isDirectory()) return read(path);
+  if (found.isDirectory()) return read(await realpath(path));
   const offset = found.isFile() || found.isBlockDevice() ? await findVolume(path) : undefined;
   if (offset === undefined) throw reject(`it has no volume labeled ${MEDIUM_LABELS.join(" or ")}`);
   const point = await mkdtemp(join(tmpdir(), "cluster-os-medium-"));

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { NetbootPc, NetbootStatus } from "@cluster-os/api";
 import { z } from "zod";
+import { VerifiedFiles } from "./digests.ts";
 
 /** Installations that are in progress when the offer ends still need its packages. */
 export const FINISH_SECONDS = 30 * 60;
@@ -16,6 +17,9 @@ export const Offer = z.object({
   lans: z.array(z.object({ interface: z.string(), address: z.ipv4(), netmask: z.ipv4() })).min(1),
   imageDirectory: z.string(),
   packagesDirectory: z.string().optional(),
+  /** Only for directories in shared storage. */
+  imageFiles: VerifiedFiles.optional(),
+  packageFiles: VerifiedFiles.optional(),
   loadersDirectory: z.string(),
   config: z.string(),
   /** The account that the server switches to. */

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { NETBOOT_UNIT } from "@cluster-os/api";
+import { describeError } from "@cluster-os/std";
 import { delay, writeFileAtomic } from "@cluster-os/std/drivers";
 import { CommandError, UsageError, type Context } from "../command.ts";
 import { LOADERS } from "./dnsmasq.ts";
@@ -10,7 +11,7 @@ import { withMedium } from "./medium.ts";
 import { Offer, offerPath, readJson, reportPath } from "./offer.ts";
 import { renderPublicConfig } from "./public-config.ts";
 import { readStatus } from "./status.ts";
-import { importImage, lock, selectImage, selectPackages, type Selection } from "./store.ts";
+import { findShared, importImage, lock, selectImage, selectPackages, type Selection } from "./store.ts";
 
 /** RuntimeMaxSec of the unit must exceed it. */
 const MAX_SECONDS = 24 * 3600;
@@ -50,6 +51,7 @@ export async function start(
     throw new CommandError("this node is not in a cluster yet, so new PCs would have none to join", {
       hint: "cluster-os status",
     });
+  await requireFreePorts(host);
   const config = renderPublicConfig(await host.config(), clusterId);
   await host.unit.stopStore();
   await using held = await lock(host.state, 5);
@@ -100,25 +102,41 @@ function requirePrograms({ dnsmasq, loaders }: NetbootHost): void {
     });
 }
 
+/** A Service that got a port before it was reserved would receive the PCs' requests. */
+async function requireFreePorts(host: NetbootHost): Promise<void> {
+  // New PCs may be needed to repair a cluster whose API is down.
+  const services = await host.conflictingServices().catch((error: unknown) => {
+    host.log(`Warning: cannot check whether a Service has a port of network boot: ${describeError(error)}`);
+    return [];
+  });
+  if (services.length > 0)
+    throw new CommandError(
+      `a LoadBalancer Service has a port that network boot needs: ${services.join(", ")}`,
+      {
+        hint: "give the Service another port, or delete it",
+      },
+    );
+}
+
 async function findFiles(
   host: NetbootHost,
   from: string | undefined,
-): Promise<Pick<Offer, "imageDirectory" | "packagesDirectory" | "summary">> {
-  const shared = await host.sharedDirectory();
-  const { image, source } =
+): Promise<Pick<Offer, "imageDirectory" | "imageFiles" | "packagesDirectory" | "packageFiles" | "summary">> {
+  const shared = await findShared(host);
+  const { image, source, files } =
     (from === undefined ? await selectImage(host, shared) : undefined) ??
-    (await importFrom(host, shared, from));
+    (await importFrom(host, shared?.directory, from));
   const isAhead = image.release !== undefined && (await host.isOlder(host.version, image.release));
-  const packagesDirectory =
-    isAhead || image.release === host.version ? undefined : await selectPackages(host, shared);
-  const version = packagesDirectory === undefined ? image.release : host.version;
+  const packages = isAhead || image.release === host.version ? undefined : await selectPackages(host, shared);
+  const version = packages === undefined ? image.release : host.version;
   const advice = isAhead ? "upgrade the cluster first, or import" : "import";
   const warning =
     `PCs get ${version === undefined ? "an unknown version" : `version ${version}`}, but the cluster runs ${host.version}; ` +
     `${advice} the cluster's stick image with \`cluster-os netboot start --from IMAGE\``;
   return {
     imageDirectory: image.directory,
-    ...(packagesDirectory !== undefined && { packagesDirectory }),
+    ...(files && { imageFiles: files }),
+    ...packages,
     summary: {
       ...(version !== undefined && { version }),
       clusterVersion: host.version,

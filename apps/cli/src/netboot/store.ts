@@ -1,16 +1,22 @@
-/** Keeps one copy of the installer on shared storage, and a local one only until that exists. */
-import { existsSync } from "node:fs";
-import { mkdir, open, writeFile } from "node:fs/promises";
+/** Keeps one copy of the installer on shared storage, and a local one only until that exists. Only servers write the shared copy. */
+import { constants, existsSync } from "node:fs";
+import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { netbootBundleMarker } from "@cluster-os/api";
 import { formatSize } from "@cluster-os/disks";
+import { describeError } from "@cluster-os/std";
+import { makeDirectoryWithoutLinks, openFileWithoutLinks } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { CommandError } from "../command.ts";
+import type { Digests } from "./cluster.ts";
+import { verifyFiles, type VerifiedFiles } from "./digests.ts";
 import {
   copyImage,
   DamagedError,
   extractPackages,
+  IMAGE_FILES,
   listBundles,
+  packageNames,
   packagesOfBundle,
   readImage,
   readPackages,
@@ -28,12 +34,29 @@ const LOCAL_SPARE_BYTES = 3e9;
 export interface Selection {
   readonly image: Image;
   readonly source: "shared" | "local";
+  readonly files?: VerifiedFiles;
+}
+
+export interface SharedStore {
+  readonly directory: string;
+  readonly digests: Digests;
+}
+
+/** Undefined while the files or their digests are not available. */
+export async function findShared(host: NetbootHost): Promise<SharedStore | undefined> {
+  const directory = await host.sharedDirectory();
+  try {
+    return directory === undefined ? undefined : { directory, digests: await host.digests() };
+  } catch (error) {
+    host.log(`Shared storage is not used, because its digests cannot be read: ${describeError(error)}`);
+    return undefined;
+  }
 }
 
 /** Takes the lock of a directory, which it creates. Undefined if another process has it for longer than `waitSeconds`. */
 export async function lock(directory: string, waitSeconds: number): Promise<AsyncDisposable | undefined> {
-  await mkdir(directory, { recursive: true, mode: 0o700 });
-  const file = await open(join(directory, "lock"), "w", 0o600);
+  await (await makeDirectoryWithoutLinks(directory, 0o700)).close();
+  const file = await openFileWithoutLinks(join(directory, "lock"), constants.O_WRONLY | constants.O_CREAT);
   // The lock belongs to the open file, and so outlives flock.
   const { failed } = await execa("flock", [`--timeout=${waitSeconds}`, "0"], {
     stdin: file.fd as 0,
@@ -82,13 +105,13 @@ export async function moveToShared(host: NetbootHost): Promise<void> {
   if (shared === undefined) return;
   await using held = await lock(shared, 0);
   if (!held) return;
-  await moveImage(host, shared);
-  const bundle = await findBundle(host);
-  const stored = readPackages(join(shared, "packages"))?.release;
-  if (bundle && (stored === undefined || (await host.isOlder(stored, host.version)))) {
+  const digests = await host.digests();
+  await moveImage(host, { directory: shared, digests });
+  const bundle = (await host.isServer()) ? await findBundle(host) : undefined;
+  if (bundle && !(await hasCurrentPackages(host, join(shared, "packages"), digests))) {
     if (!(await fitsShared(host, shared, sizeOf(bundle))))
       return host.log("shared storage has no room for the packages");
-    await extractPackages(bundle, join(shared, "packages"));
+    await host.recordDigest("packages", await extractPackages(bundle, join(shared, "packages")));
     host.log(`stored the packages of ${host.version}`);
   }
   await removeDirectory(localPackages(host));
@@ -96,14 +119,26 @@ export async function moveToShared(host: NetbootHost): Promise<void> {
     await writeFile(join(host.state, netbootBundleMarker(name, host.version)), "");
 }
 
-async function moveImage(host: NetbootHost, shared: string): Promise<void> {
+async function hasCurrentPackages(host: NetbootHost, directory: string, digests: Digests): Promise<boolean> {
+  const index = await readPackages(directory);
+  if (!index || (await host.isOlder(index.release, host.version))) return false;
+  return (await verifyFiles(directory, packageNames(index), digests.packages)) !== undefined;
+}
+
+async function moveImage(host: NetbootHost, { directory: shared, digests }: SharedStore): Promise<void> {
   if (!existsSync(host.localImage)) return;
   const [own, stored] = [await imageIn(host.localImage), await imageIn(join(shared, "live"))];
-  if (own && own.builtAt > (stored?.builtAt ?? -1)) {
+  const isStored =
+    own &&
+    stored &&
+    stored.builtAt >= own.builtAt &&
+    (await verifyFiles(stored.directory, IMAGE_FILES, digests.live));
+  if (own && !isStored) {
+    if (!(await host.isServer())) return;
     if (!(await fitsShared(host, shared, own.bytes)))
       return host.log("shared storage has no room for the installer");
     try {
-      await copyImage(own, join(shared, "live"));
+      await host.recordDigest("live", await copyImage(own, join(shared, "live")));
       host.log("moved the installer to shared storage");
     } catch (error) {
       if (!(error instanceof DamagedError)) throw error;
@@ -119,49 +154,72 @@ export async function importImage(
   shared: string | undefined,
   image: Image,
 ): Promise<Selection> {
-  const copy = async (directory: string, source: Selection["source"]): Promise<Selection> => {
-    await copyImage(image, directory);
-    return { image: { ...image, directory }, source };
-  };
-  await using held = shared === undefined ? undefined : await lock(shared, 0);
+  await using held = shared !== undefined && (await host.isServer()) ? await lock(shared, 0) : undefined;
   if (held && shared !== undefined && (await fitsShared(host, shared, image.bytes))) {
-    const selection = await copy(join(shared, "live"), "shared");
+    const directory = join(shared, "live");
+    const digest = await copyImage(image, directory);
+    await host.recordDigest("live", digest);
+    const files = await verifyFiles(directory, IMAGE_FILES, digest);
+    if (!files) throw unverified(directory, digest);
     await removeDirectory(host.localImage);
-    return selection;
+    return { image: { ...image, directory }, source: "shared", files };
   }
   await requireLocalRoom(host, image.bytes);
   await mkdir(dirname(host.localImage), { recursive: true });
-  return copy(host.localImage, "local");
+  await copyImage(image, host.localImage);
+  return { image: { ...image, directory: host.localImage }, source: "local" };
+}
+
+function unverified(directory: string, digest: string | undefined): CommandError {
+  const hint = "on a server, import the stick, its image or the ISO: cluster-os netboot start --from FILE";
+  return digest === undefined
+    ? new CommandError(
+        "the installer in shared storage has no recorded digest, so any node may have changed it",
+        {
+          hint: `${hint}; if version 0.2.0 stored it and you trust all nodes, FILE can be ${directory}`,
+        },
+      )
+    : new CommandError("the installer in shared storage has changed since a server stored it", { hint });
 }
 
 /** Prefers an image of this node's version, then the newest, then the local one. */
 export async function selectImage(
   host: NetbootHost,
-  shared: string | undefined,
+  shared: SharedStore | undefined,
 ): Promise<Selection | undefined> {
-  const candidates = [
-    { image: await imageIn(host.localImage), source: "local" as const },
-    {
-      image: shared === undefined ? undefined : await imageIn(join(shared, "live")),
-      source: "shared" as const,
-    },
+  const [own, stored] = [
+    await imageIn(host.localImage),
+    shared && (await imageIn(join(shared.directory, "live"))),
   ];
-  const matches = ({ image }: Selection): number => Number(image.release === host.version);
-  return candidates
-    .flatMap(({ image, source }) => (image ? [{ image, source }] : []))
-    .sort((left, right) => matches(right) - matches(left) || right.image.builtAt - left.image.builtAt)[0];
+  const matches = ({ release }: Image): number => Number(release === host.version);
+  if (shared && stored && (!own || (matches(stored) - matches(own) || stored.builtAt - own.builtAt) > 0)) {
+    host.log("Verifying the installer in shared storage ...");
+    const files = await verifyFiles(stored.directory, IMAGE_FILES, shared.digests.live);
+    if (files) return { image: stored, source: "shared", files };
+    if (!own && host.pluggedMedium() === undefined) throw unverified(stored.directory, shared.digests.live);
+    host.log("It is not used, because it does not match a digest that a server recorded.");
+  }
+  return own && { image: own, source: "local" };
 }
 
 /** The directory with the packages of this node's version. If none has them, it extracts this node's last bundle. */
 export async function selectPackages(
   host: NetbootHost,
-  shared: string | undefined,
-): Promise<string | undefined> {
-  const directories = [...(shared === undefined ? [] : [join(shared, "packages")]), localPackages(host)];
-  const found = directories.find((directory) => readPackages(directory)?.release === host.version);
-  const bundle = found === undefined ? await findBundle(host) : undefined;
-  if (!bundle) return found;
+  shared: SharedStore | undefined,
+): Promise<{ packagesDirectory: string; packageFiles?: VerifiedFiles } | undefined> {
+  if (shared) {
+    const packagesDirectory = join(shared.directory, "packages");
+    const index = await readPackages(packagesDirectory);
+    const packageFiles =
+      index?.release === host.version &&
+      (await verifyFiles(packagesDirectory, packageNames(index), shared.digests.packages));
+    if (packageFiles) return { packagesDirectory, packageFiles };
+  }
+  const packagesDirectory = localPackages(host);
+  if ((await readPackages(packagesDirectory))?.release === host.version) return { packagesDirectory };
+  const bundle = await findBundle(host);
+  if (!bundle) return undefined;
   await requireLocalRoom(host, sizeOf(bundle));
-  await extractPackages(bundle, localPackages(host));
-  return localPackages(host);
+  await extractPackages(bundle, packagesDirectory);
+  return { packagesDirectory };
 }

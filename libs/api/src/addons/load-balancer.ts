@@ -57,6 +57,14 @@ export function assignedPorts(status: ServiceStatus | undefined): readonly strin
   return status?.loadBalancer?.ingress?.[0]?.ports?.map(formatServicePort) ?? [];
 }
 
+/** The assigned ports, or those that a Service gets back when it has an address again. Only the condition's message has these. */
+export function heldPorts(status: ServiceStatus | undefined): readonly string[] {
+  const condition = findCondition(status?.conditions, PORTS_ASSIGNED_CONDITION);
+  return condition?.reason === "NoAddress"
+    ? (condition.message.match(/\d+\/(tcp|udp)/g) ?? [])
+    : assignedPorts(status);
+}
+
 /** kube-proxy would divert a changed port at once, before the operator can withdraw the Service's addresses. */
 export function loadBalancerPolicyObjects(): readonly PlainObject[] {
   const isAssigned = `oldObject.?status.?conditions.orValue([]).exists(c, c.type == "${PORTS_ASSIGNED_CONDITION}" && c.status == "True")`;

@@ -1,0 +1,66 @@
+/** Any node can change the files in shared storage, even while they are served. These digests detect that. */
+import { createHash, hash } from "node:crypto";
+import type { FileHandle } from "node:fs/promises";
+import { join } from "node:path";
+import { openFileWithoutLinks } from "@cluster-os/std/drivers";
+import { z } from "zod";
+
+const CHUNK_BYTES = 1 << 20;
+
+/** The size of each file of a directory, and the digest of each of its chunks. */
+export const VerifiedFiles = z.record(z.string(), z.object({ bytes: z.int(), chunks: z.array(z.string()) }));
+export type VerifiedFiles = z.infer<typeof VerifiedFiles>;
+
+/** One digest for a directory, from the SHA-256 of each file by name. */
+export function directoryDigest(files: ReadonlyMap<string, string>): string {
+  return hash(
+    "sha256",
+    [...files.keys()]
+      .sort()
+      .map((name) => `${files.get(name)}  ${name}\n`)
+      .join(""),
+  );
+}
+
+/** Reads the files. Undefined unless they have the {@link directoryDigest} `expected`. */
+export async function verifyFiles(
+  directory: string,
+  names: readonly string[],
+  expected: string | undefined,
+): Promise<VerifiedFiles | undefined> {
+  if (expected === undefined) return undefined;
+  const verified: VerifiedFiles = {};
+  const sums = new Map<string, string>();
+  for (const name of names) {
+    await using file = await openFileWithoutLinks(join(directory, name)).catch(() => undefined);
+    if (!file) return undefined;
+    const [{ size: bytes }, whole] = [await file.stat(), createHash("sha256")];
+    const chunks: string[] = [];
+    for await (const chunk of chunksOf(file, bytes)) {
+      whole.update(chunk);
+      chunks.push(hash("sha256", chunk, "base64"));
+    }
+    verified[name] = { bytes, chunks };
+    sums.set(name, whole.digest("hex"));
+  }
+  return directoryDigest(sums) === expected ? verified : undefined;
+}
+
+/** Reads by position, because all clients share the handle. Throws instead of yielding a chunk that differs from `digests`. */
+export async function* chunksOf(
+  file: FileHandle,
+  bytes: number,
+  digests?: readonly string[],
+): AsyncGenerator<Buffer> {
+  for (let position = 0; position < bytes; position += CHUNK_BYTES) {
+    const chunk = Buffer.allocUnsafeSlow(Math.min(CHUNK_BYTES, bytes - position));
+    for (let filled = 0; filled < chunk.length;) {
+      const { bytesRead } = await file.read(chunk, filled, chunk.length - filled, position + filled);
+      if (bytesRead === 0) throw new Error("a file of the installer has become shorter");
+      filled += bytesRead;
+    }
+    if (digests && hash("sha256", chunk, "base64") !== digests[position / CHUNK_BYTES])
+      throw new Error("a file of the installer has changed since it was verified");
+    yield chunk;
+  }
+}
