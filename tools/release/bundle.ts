@@ -12,8 +12,6 @@ import { ReleaseError } from "./error.ts";
 import { digestOf } from "./files.ts";
 import { fingerprintOf, sign } from "./sign.ts";
 
-/** The oldest release that can run beside this one, and read what it stores. */
-const UPGRADES_FROM = "0.1.0";
 const MANIFEST = "manifest.json";
 /** Nodes cannot transfer a bundle of 2 GiB. The rest is for the manifest and tar's headers. */
 const MAX_PACKAGE_BYTES = 2 ** 31 - 2 ** 23;
@@ -49,7 +47,7 @@ export async function writeBundle(out: string, debs: readonly string[], signingK
       // Release 0.1.0 reads only `packages`, and must reject a bundle that has none there.
       format: packages.length > 0 ? 1 : 2,
       version,
-      upgradesFrom: UPGRADES_FROM,
+      upgradesFrom: upgradesFrom(version),
       suite: "trixie",
       packages,
       ...(Object.keys(others).length > 0 && { architectures: others }),
@@ -73,6 +71,15 @@ export async function writeBundle(out: string, debs: readonly string[], signingK
   } finally {
     await rm(directory, { recursive: true });
   }
+}
+
+/**
+ * The oldest release that can run beside `version`, and read what it stores. It has no patch number, so that it sorts before
+ * untagged builds such as 0.2.0~dev.1. For X.0, the nodes' own check of the major version decides.
+ */
+function upgradesFrom(version: string): string {
+  const [major, minor = 0] = version.split(".", 2).map(Number);
+  return minor > 0 ? `${major}.${minor - 1}` : "0";
 }
 
 /** Each architecture that has the package cluster-os gets its own packages, and those for all architectures. */

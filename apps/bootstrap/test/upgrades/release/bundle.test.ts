@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
+import { isOlder } from "../../../src/upgrades/dpkg.ts";
 import * as current from "../../../src/upgrades/release/packages/bundle.ts";
 
 const REPOSITORY = join(import.meta.dirname, "../../../../..");
@@ -13,7 +14,7 @@ describe("a bundle for several architectures", function () {
   let directory = "";
   let released: Pick<typeof current, "readManifest" | "readPackage">;
 
-  /** Copies a file of the last release to where it finds the workspace's libraries. */
+  /** Copies a file of 0.1.0 to where it finds the workspace's libraries. */
   async function releasedFile(path: string): Promise<string> {
     const { stdout } = await execa({ cwd: REPOSITORY })`git show ${`${RELEASE}:${path}`}`;
     await mkdir(join(directory, path, ".."), { recursive: true });
@@ -34,7 +35,7 @@ describe("a bundle for several architectures", function () {
       ["cluster-os", "arm64"],
       ["tzdata", "all"],
     ]) {
-      const control = `Package: ${name}\nVersion: 2\nArchitecture: ${architecture}\nMaintainer: m\nDescription: d\n`;
+      const control = `Package: ${name}\nVersion: 0.3.0~dev.1\nArchitecture: ${architecture}\nMaintainer: m\nDescription: d\n`;
       await writeFile(join(directory, "stage/DEBIAN/control"), control);
       await execa({ cwd: directory })`dpkg-deb -Znone --build stage ${`${architecture}.deb`}`;
     }
@@ -71,13 +72,25 @@ describe("a bundle for several architectures", function () {
     expect(await extract(released, bundle, "amd64")).to.deep.equal(["amd64", "all"]);
   });
 
-  it("is rejected by the last release if it has nothing for amd64", async () => {
+  it("admits every build of the previous minor release, and no older one", async () => {
+    const { upgradesFrom } = await released.readManifest(
+      await write(["amd64"]),
+      directory,
+      directory,
+      "amd64",
+    );
+    const versions = ["0.1.0", "0.1.9", "0.2.0~dev.20260314093000.0", "0.2.0"];
+    const tooOld = await Promise.all(versions.map((version) => isOlder("/", version, upgradesFrom)));
+    expect(tooOld).to.deep.equal([true, true, false, false]);
+  });
+
+  it("is rejected by 0.1.0 if it has nothing for amd64", async () => {
     const bundle = await write(["arm64"]);
     expect(await extract(current, bundle, "arm64")).to.deep.equal(["arm64"]);
     expect(await extract(released, bundle, "amd64").catch(String)).to.include("newer format");
   });
 
-  it("is for amd64 if the last release wrote it", async () => {
+  it("is for amd64 if 0.1.0 wrote it", async () => {
     for (const name of ["error", "files", "sign"]) await releasedFile(`tools/release/${name}.ts`);
     const bundle = await write(["amd64"], await releasedFile("tools/release/bundle.ts"));
     expect(await extract(current, bundle, "amd64")).to.deep.equal(["amd64"]);
