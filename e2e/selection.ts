@@ -1,56 +1,27 @@
 /** Turns the selectors of run.ts into scenario files. A scenario is named `subject/file`, after scenarios/subject/file.test.ts. */
 import { globSync } from "node:fs";
 import { join } from "node:path";
+import type { Declaration } from "./declaration.ts";
 
 const SUFFIX = ".test.ts";
 
-/** Subjects that `all` leaves out: `compat` needs the packages of the releases, and the others need QEMU. */
-const NOT_IN_ALL = ["arm64", "compat", "image", "netboot", "usb", "vm"];
+type Filter = (declaration: Declaration, name: string) => boolean;
 
-const LAB = [
-  "control-plane/autopilot",
-  "control-plane/departure",
-  "doctor/doctor",
-  "faults/node-faults",
-  "formation/bare-nodes",
-  "operator/operator",
-  "security/revocation",
-  "slurm/basics",
-];
-
-const RESILIENCE = ["faults/daemons", "faults/resilience", "slurm/controller", "slurm/site"];
-
-/** Selectors that cut across subjects, each a list of other selectors. */
-export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
-  ["lab", LAB],
-  ["resilience", RESILIENCE],
-  [
-    "cluster",
-    ["lab", "resilience", "network", "storage", "hpc", "kubernetes", "jupyter", "environments/environments"],
-  ],
-  [
-    "long",
-    [
-      "control-plane/five-voters",
-      "control-plane/lost-servers",
-      "control-plane/promotion-cut",
-      "data-safety/data-safety",
-      "first-week/first-week",
-      "environments/pytorch",
-      "faults/flapping",
-      "formation/growth",
-      "formation/merge",
-      "pool/pool",
-      "recovery/after-recovery",
-      "recovery/recover-from-a-copy",
-      "recovery/start-without-api",
-      "security/kubelet-certificate",
-      "slurm/auth",
-      "slurm/moves",
-      "vm/slurm",
-    ],
-  ],
+/** Selectors that cut across subjects. */
+export const GROUPS: ReadonlyMap<string, Filter> = new Map<string, Filter>([
+  ["all", needsOnlyContainers],
+  ["lab", ({ group }) => group === "lab"],
+  ["resilience", ({ group }) => group === "resilience"],
+  ["cluster", ({ group }) => group === "cluster" || group === "lab" || group === "resilience"],
+  ["long", ({ group }) => group === "long"],
+  ["full", () => true],
 ]);
+
+/** `compat` builds the packages of the releases. */
+function needsOnlyContainers({ capabilities = [], needs = [] }: Declaration, name: string): boolean {
+  const needsKernel = capabilities.includes("own-kernel") || capabilities.includes("shipped-kernel");
+  return !needsKernel && needs.length === 0 && subjectOf(name) !== "compat";
+}
 
 /** A command line that selects nothing, or something that does not exist. */
 export class SelectionError extends Error {}
@@ -77,19 +48,32 @@ export function splitArguments(args: readonly string[]): {
   return { selectors: args.slice(0, end), options: args.slice(end) };
 }
 
-/** The selected scenarios in the order of the selectors, each once. */
-export function select(selectors: readonly string[], scenarios: readonly string[]): readonly string[] {
+/** The scenarios whose declarations {@link select} needs. Throws SelectionError for an unknown selector. */
+export function candidatesOf(selectors: readonly string[], scenarios: readonly string[]): readonly string[] {
   if (selectors.length === 0) throw new SelectionError(`no selector was given\n${usage(scenarios)}`);
-  return [...new Set(selectors.flatMap((selector) => expand(selector, scenarios)))];
+  const mayMatch = (selector: string, name: string): boolean =>
+    GROUPS.has(selector) || isNamed(selector, name);
+  const unknown = selectors.find((selector) => !scenarios.some((name) => mayMatch(selector, name)));
+  if (unknown !== undefined) throw new SelectionError(`unknown selector "${unknown}"\n${usage(scenarios)}`);
+  return scenarios.filter((name) => selectors.some((selector) => mayMatch(selector, name)));
 }
 
-function expand(selector: string, scenarios: readonly string[]): readonly string[] {
-  if (selector === "all") return scenarios.filter((name) => !NOT_IN_ALL.includes(subjectOf(name)));
-  const group = GROUPS.get(selector);
-  if (group) return select(group, scenarios);
-  const found = scenarios.filter((name) => name === selector || subjectOf(name) === selector);
-  if (found.length === 0) throw new SelectionError(`unknown selector "${selector}"\n${usage(scenarios)}`);
-  return found;
+/** The selected scenarios in the order of the selectors, each once. */
+export function select(
+  selectors: readonly string[],
+  declared: ReadonlyMap<string, Declaration>,
+): ReadonlyMap<string, Declaration> {
+  return new Map(
+    selectors.flatMap((selector) =>
+      [...declared].filter(
+        ([name, declaration]) => GROUPS.get(selector)?.(declaration, name) ?? isNamed(selector, name),
+      ),
+    ),
+  );
+}
+
+function isNamed(selector: string, scenario: string): boolean {
+  return scenario === selector || subjectOf(scenario) === selector;
 }
 
 function subjectOf(scenario: string): string {
@@ -100,7 +84,7 @@ function usage(scenarios: readonly string[]): string {
   const subjects = [...Map.groupBy(scenarios, subjectOf)];
   return [
     "Name one or more groups, subjects or single scenarios.",
-    `Groups: all ${[...GROUPS.keys()].join(" ")}`,
+    `Groups: ${[...GROUPS.keys()].join(" ")}`,
     "Subjects and their scenarios:",
     ...subjects.map(([subject, names]) => `  ${subject}: ${names.join(" ")}`),
   ].join("\n");

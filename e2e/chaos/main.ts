@@ -8,19 +8,12 @@
  */
 import { writeFile } from "node:fs/promises";
 import { Lab } from "@cluster-os/lab";
+import { Cluster } from "@cluster-os/lab-cluster";
 import { describeError } from "@cluster-os/std";
 import { readArguments } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { create, LAB, must } from "../support/cluster-os.ts";
-import { tolerateOutages } from "../support/outages.ts";
-import {
-  bootFreshLab,
-  MINUTE_MS,
-  saveJournals,
-  SLOW_NODES,
-  waitAtLeast,
-  waitForValue,
-} from "../support/scenario.ts";
+import { create, LAB, must, useCluster } from "../support/cluster-os.ts";
+import { MINUTE_MS, saveJournals, SLOW_NODES, waitForValue } from "../support/scenario.ts";
 import { addUser } from "../support/users.ts";
 import { Borrowers } from "./borrowers.ts";
 import { HOME_USER, HomeWriter } from "./home-writer.ts";
@@ -77,12 +70,15 @@ async function run(options: RunOptions): Promise<number> {
 /** Boots a healthy cluster with shared storage and one user. */
 async function boot(nodeCount: number): Promise<Lab> {
   log(`booting ${nodeCount} nodes`);
-  waitAtLeast(RECOVERY_TIMEOUT_MS, POLL_MS);
-  // On a busy host, the API and slurmctld can be unavailable for a minute even without a fault.
-  tolerateOutages(4 * MINUTE_MS);
-  const options = ["--features", "storage", "--max-servers", "3", "--failed-server-grace", GRACE];
-  await bootFreshLab(nodeCount, ...options, ...SLOW_NODES);
-  const lab = new Lab({ name: LAB });
+  const cluster = new Cluster({
+    name: LAB,
+    nodes: nodeCount,
+    features: "storage",
+    ...SLOW_NODES,
+    waits: { ...SLOW_NODES.waits, atLeastMs: RECOVERY_TIMEOUT_MS, everyMs: POLL_MS },
+  });
+  await useCluster(cluster).boot("--max-servers", "3", "--failed-server-grace", GRACE);
+  const { lab } = cluster;
   await waitForRecovery(lab);
   await create({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
   await addUser(lab, HOME_USER, await lab.machines());

@@ -1,5 +1,6 @@
 import { findCondition } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
+import type { LabNode } from "@cluster-os/lab-cluster";
 import { clusterNodes, meshAddressOf, nodeNameOf } from "./nodes.ts";
 
 /** The machines of a cluster that has exactly one worker. */
@@ -8,12 +9,7 @@ export interface MachinesByRole {
   readonly worker: Machine;
 }
 
-/** A lab machine and the node that it is. */
-export interface LabNode {
-  readonly machine: Machine;
-  readonly name: string;
-  readonly meshAddress: string;
-}
+export type { LabNode };
 
 /** The nodes of a running cluster, in the order of their machines. */
 export async function labNodes(lab: Lab): Promise<readonly LabNode[]> {

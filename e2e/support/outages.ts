@@ -1,39 +1,16 @@
 /** Lets a scenario that does not test availability continue after an outage of the API or of slurmctld. */
 import type { Lab } from "@cluster-os/lab";
+import { findReadyServer, type Cluster } from "@cluster-os/lab-cluster";
 import { describeError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
-import { findReadyServer } from "./ready-server.ts";
+import { currentCluster } from "./cluster-os.ts";
 
 const PAUSE_MS = 3000;
 /** How long the hub and slurmctld may need to recover after the API is back. */
 const RECOVERY_MS = 60_000;
 const MAX_ATTEMPTS = 3;
 
-let toleratedMs = 0;
-
-/** Sets for how long {@link retryWhile}, and so each repeatable kubectl call, waits. By default, nothing is retried. */
-export function tolerateOutages(timeoutMs: number): void {
-  toleratedMs = timeoutMs;
-}
-
-/** Repeats `attempt` while its error is transient. `isRepeat` means that an earlier attempt may have been applied. */
-export async function retryWhile<T>(
-  isTransient: (message: string) => boolean,
-  attempt: (isRepeat: boolean) => Promise<T>,
-  pauseMs = PAUSE_MS,
-): Promise<T> {
-  const deadline = performance.now() + toleratedMs;
-  for (let isRepeat = false; ; isRepeat = true) {
-    try {
-      return await attempt(isRepeat);
-    } catch (error) {
-      const message = describeError(error);
-      if (!isTransient(message) || performance.now() >= deadline) throw error;
-      if (!isRepeat) console.log(`        (retrying after: ${message.trim().split("\n").at(-1)})`);
-    }
-    await delay(pauseMs);
-  }
-}
+export const retryWhile: Cluster["retryWhile"] = (...args) => currentCluster().retryWhile(...args);
 
 /** For a check whose errors do not name their cause. Repeats it only if there was a moment without a ready server while it ran. */
 export async function repeatAfterOutage<T>(lab: Lab, attempt: (isRepeat: boolean) => Promise<T>): Promise<T> {
@@ -60,7 +37,7 @@ export async function repeatAfterOutage<T>(lab: Lab, attempt: (isRepeat: boolean
         if (lastOutage < started || count === MAX_ATTEMPTS) throw error;
         console.log(`        (repeating after an outage of the API: ${describeError(error)})`);
       }
-      const deadline = performance.now() + toleratedMs;
+      const deadline = performance.now() + currentCluster().outageMs;
       while (performance.now() < Math.min(lastOutage + RECOVERY_MS, deadline)) await delay(PAUSE_MS);
     }
   } finally {

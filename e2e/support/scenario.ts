@@ -1,24 +1,37 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { Lab } from "@cluster-os/lab";
+import { Cluster, type ClusterSpec } from "@cluster-os/lab-cluster";
 import { describeError } from "@cluster-os/std";
-import { waitFor } from "@cluster-os/std/drivers";
-import { LAB, must } from "./cluster-os.ts";
+import type { Declaration } from "../declaration.ts";
+import { currentCluster, LAB, useCluster } from "./cluster-os.ts";
 
 export const MINUTE_MS = 60_000;
 
 const LOGS = join(import.meta.dirname, "../../dist/logs");
 
 /**
- * Options of `cluster-os up` for a cluster with feature packages. On two cores each node gets half a core, and with the default timeouts
- * the operators lose their Leases and restart, which adds more load.
+ * For a cluster with feature packages. On two cores each node gets half a core. With the default timeouts, the operators lose their
+ * Leases and restart, and the API can be unavailable for a minute at any time.
  */
-export const SLOW_NODES = ["--config-line", "timeoutScale: 3"] as const;
+export const SLOW_NODES = {
+  timeoutScale: 3,
+  waits: { atLeastMs: 2 * MINUTE_MS, everyMs: 1500, outageMs: 4 * MINUTE_MS },
+} as const;
 
-/** Replaces the lab's machines with new bare ones, and waits until all are Ready. `options` go to `cluster-os up`. */
-export async function bootFreshLab(machines: number, ...options: readonly string[]): Promise<string> {
-  await must(["down"]);
-  return must(["up", "--nodes", String(machines), "--timeout", "780", ...options]);
+/** The declarations of the files that this process has loaded. */
+export const declarations: Declaration[] = [];
+
+/** Declares a file's scenario, and returns its cluster. Call it once, before `describe`. */
+export function scenario(declaration: Declaration): Cluster;
+export function scenario<T extends Cluster>(declaration: Declaration, Kind: new (spec: ClusterSpec) => T): T;
+export function scenario(
+  declaration: Declaration,
+  Kind: new (spec: ClusterSpec) => Cluster = Cluster,
+): Cluster {
+  declarations.push(declaration);
+  return useCluster(
+    new Kind({ ...declaration, name: LAB, reuse: process.env["CLUSTER_OS_USE_LAB"] !== undefined }),
+  );
 }
 
 /**
@@ -30,7 +43,7 @@ export async function tearDownLab(this: Mocha.Context): Promise<void> {
   this.timeout(5 * MINUTE_MS);
   const suite = this.test?.parent;
   if (suite && hasFailure(suite)) await saveSuiteJournals(suite);
-  if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
+  if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await currentCluster().down();
 }
 
 /** A `before` hook for tests that remove the machines themselves: saves the journals first if an earlier test of the file failed. */
@@ -58,7 +71,7 @@ function saveSuiteJournals({ file = "scenario" }: Mocha.Suite): Promise<void> {
 export async function saveJournals(scenario: string): Promise<void> {
   const directory = join(LOGS, `${scenario}-${Math.round(Date.now() / 1000)}`);
   try {
-    const machines = await new Lab({ name: LAB }).machines();
+    const machines = await currentCluster().lab.machines();
     if (machines.length === 0) return;
     await mkdir(directory, { recursive: true });
     for (const machine of machines)
@@ -72,39 +85,6 @@ export async function saveJournals(scenario: string): Promise<void> {
   }
 }
 
-let minTimeoutMs = 0;
-let everyMs = 500;
-
-/**
- * Gives every wait at least this long, for a scenario whose cluster keeps the host busy and that asserts no durations. `pauseMs` is the
- * time between two checks.
- */
-export function waitAtLeast(timeoutMs: number, pauseMs = 500): void {
-  minTimeoutMs = timeoutMs;
-  everyMs = pauseMs;
-}
-
-/** Waits for a condition of the cluster, and prints how long that took. */
-export async function timed(
-  what: string,
-  condition: () => Promise<boolean>,
-  timeoutMs = 2 * MINUTE_MS,
-): Promise<void> {
-  const started = performance.now();
-  await waitFor(condition, { what, timeoutMs: Math.max(timeoutMs, minTimeoutMs), everyMs });
-  console.log(`        (${what}: ${((performance.now() - started) / 1000).toFixed(1)} s)`);
-}
-
-/** Repeats a check until it no longer throws, and prints how long that took. A timeout reports the check's last failure. */
-export async function eventually(
-  what: string,
-  check: () => Promise<unknown>,
-  timeoutMs = MINUTE_MS,
-): Promise<void> {
-  await timed(what, () => check().then(() => true), timeoutMs);
-}
-
-/** Waits until `read` returns a value instead of throwing or returning undefined. The caller then asserts on that first value. */
-export function waitForValue<T>(what: string, read: () => Promise<T | undefined>): Promise<T> {
-  return waitFor(read, { what, timeoutMs: Math.max(MINUTE_MS, minTimeoutMs), everyMs });
-}
+export const timed: Cluster["timed"] = (...args) => currentCluster().timed(...args);
+export const eventually: Cluster["eventually"] = (...args) => currentCluster().eventually(...args);
+export const waitForValue: Cluster["waitForValue"] = (...args) => currentCluster().waitForValue(...args);

@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
 import type { SlurmClusterObject } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
+import { isControllerUnavailable } from "@cluster-os/lab-cluster";
 import { kubectlJson, labMachine } from "./cluster-os.ts";
 import { retryWhile } from "./outages.ts";
 import { timed } from "./scenario.ts";
-import { isControllerUnavailable } from "./transient.ts";
 
 /** A user of docs/examples/slurmcluster.yaml. */
 export const USER = "ada";

@@ -4,8 +4,17 @@ import { built, Pc, Site, statusOf, TIMEOUT_SCALE } from "@cluster-os/lab-pc";
 import { expect } from "chai";
 import { create, kubectl, kubectlJson, LAB } from "../../support/cluster-os.ts";
 import { mustProbe, PROBE_IMAGE } from "../../support/network/probe.ts";
-import { limitToJobs, onServer, POLL_MS, TAINT, untilJoined, useLabWithPcs } from "../../support/pc/lab.ts";
+import {
+  limitToJobs,
+  onServer,
+  POLL_MS,
+  SERVER_FOR_PCS,
+  TAINT,
+  untilJoined,
+  useLabWithPcs,
+} from "../../support/pc/lab.ts";
 import { createSeed } from "../../support/pc/seed.ts";
+import { scenario } from "../../support/scenario.ts";
 
 const site = new Site("arm64", { lab: LAB });
 const pc = new Pc(site, "arm", 1, "arm64");
@@ -17,6 +26,8 @@ interface Pod {
   readonly spec: { readonly nodeName?: string };
   readonly status: { readonly phase?: string; readonly podIP?: string };
 }
+
+scenario({ ...SERVER_FOR_PCS, needs: ["arm64-image"], minutes: 60, diskGib: 12 });
 
 describe("an ARM64 worker in an x86 cluster", function () {
   const image = () => built("cluster-os-node-arm64.qcow2", "image ARCH=arm64");

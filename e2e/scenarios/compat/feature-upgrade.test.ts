@@ -1,12 +1,10 @@
 /** The upgrade as an administrator does it: the release's own `cluster-os upgrade` installs a bundle of this checkout. */
-import { Lab } from "@cluster-os/lab";
 import { expect } from "chai";
 import { execa } from "execa";
-import { kubectl, LAB } from "../../support/cluster-os.ts";
+import { kubectl } from "../../support/cluster-os.ts";
 import { expectCondition } from "../../support/jupyter.ts";
 import { allReady, clusterNodes } from "../../support/nodes.ts";
-import { tolerateOutages } from "../../support/outages.ts";
-import { tearDownLab, eventually, MINUTE_MS, timed, waitAtLeast } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { isRedundant } from "../../support/storage.ts";
 import { waitUntilHealthy } from "../../support/health.ts";
 import { bootRelease, expectNewPodsOnly, identities } from "./released-cluster.ts";
@@ -16,10 +14,19 @@ import { UserData } from "./user-data.ts";
 
 const NODES = 3;
 
+const cluster = scenario({
+  nodes: NODES,
+  features: "all",
+  capabilities: ["host-files"],
+  waits: { atLeastMs: 6 * MINUTE_MS, everyMs: 2000, outageMs: 4 * MINUTE_MS },
+  minutes: 45,
+  diskGib: 24,
+});
+
 describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every feature installs a bundle`, function () {
   this.timeout(25 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let debs: readonly string[];
   let identitiesBefore: unknown;
   let data: UserData;
@@ -29,8 +36,6 @@ describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every fea
   before("three nodes boot with the released packages", async function () {
     // Without a cache, the build compiles Kubernetes.
     this.timeout(120 * MINUTE_MS);
-    waitAtLeast(6 * MINUTE_MS, 2000);
-    tolerateOutages(4 * MINUTE_MS);
     ({ current: debs } = await bootRelease(lab, LAST_RELEASE, NODES, "timeoutScale: 3"));
     identitiesBefore = await identities(lab);
   });
@@ -44,8 +49,6 @@ describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every fea
     rollout = await Rollout.start(lab, await lab.machine(1), debs);
   });
 
-  after(() => waitAtLeast(0));
-  after(() => tolerateOutages(0));
   after(tearDownLab);
 
   /** A failed check does not abort the scenario, but a failed step of the upgrade fails the later steps immediately. */

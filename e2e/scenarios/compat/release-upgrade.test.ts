@@ -1,10 +1,10 @@
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { applyExample, kubectlJson, LAB, must, patch } from "../../support/cluster-os.ts";
+import { applyExample, kubectlJson, must, patch } from "../../support/cluster-os.ts";
 import { clusterNodes } from "../../support/nodes.ts";
 import { acceptsWrite } from "../../support/local-kubectl.ts";
 import { installPackages } from "../../support/packages.ts";
-import { tearDownLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import {
   asUser,
   jobState,
@@ -23,12 +23,14 @@ import { FIRST_RELEASE } from "@cluster-os/tools/released-packages";
 const NODES = 4;
 const TEXT = "written before the upgrade";
 
+const cluster = scenario({ nodes: NODES, capabilities: ["host-files"], minutes: 30, diskGib: 10 });
+
 describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded node by node`, function () {
   this.timeout(10 * MINUTE_MS);
   // Each test builds on the ones before it.
   this.bail(true);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let released: readonly string[];
   let current: readonly string[];
   let identitiesBefore: unknown;

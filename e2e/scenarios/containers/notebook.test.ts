@@ -6,7 +6,7 @@ import { JupyterClient, localRunner } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
 import { newPassword, WHO_AND_WHERE } from "../../support/jupyter.ts";
 import { curl } from "../../support/laptop-curl.ts";
-import { eventually, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario } from "../../support/scenario.ts";
 import { Containers, DIRECTORY, LAN } from "./containers.ts";
 
 /** Where the compose file publishes the front door of m1. */
@@ -22,18 +22,18 @@ cat /tmp/mounted/file
 umount /tmp/mounted
 rm test.squashfs`;
 
+scenario({ nodes: 0, waits: { atLeastMs: 15 * MINUTE_MS, everyMs: 5000 }, minutes: 30, diskGib: 30 });
+
 describe("three containers of the node image", function () {
   this.timeout(30 * MINUTE_MS);
   let containers: Containers;
 
   before("the image is built, and the containers start", async function () {
     this.timeout(60 * MINUTE_MS);
-    waitAtLeast(15 * MINUTE_MS, 5000);
     containers = new Containers(await readCompose());
     await containers.start();
   });
   after(async function () {
-    waitAtLeast(0);
     if (!this.test?.parent?.tests.every((test) => test.isPassed())) await containers.saveJournals();
     if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await containers.remove();
   });

@@ -1,10 +1,10 @@
 import { findCondition, type AutopilotStatus } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Lab, Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, kubectlJson, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
 import { machinesByRole, machineOf, type MachinesByRole } from "../../support/machines.ts";
 import { allReady, clusterNodes, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { isReplicated, isStartSaved } from "../../support/slurm-state.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 import { statusOf } from "../../support/health.ts";
@@ -14,10 +14,18 @@ const GRACE_S = 20;
 /** The time that the replacement may take after the grace period, in seconds. */
 const REPLACEMENT_S = 30;
 
+const cluster = scenario({
+  nodes: 4,
+  up: ["--failed-server-grace", `${GRACE_S}s`],
+  minutes: 8,
+  diskGib: 4,
+  group: "lab",
+});
+
 describe("a permanently failed server", function () {
   this.timeout(5 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let machines: MachinesByRole;
   let failed: Machine;
   let failedName = "";
@@ -25,7 +33,7 @@ describe("a permanently failed server", function () {
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(4, "--failed-server-grace", `${GRACE_S}s`);
+    await cluster.boot();
     machines = await machinesByRole(lab);
     failedName = (await plan()).servers[0] ?? expect.fail("autopilot lists no server");
     failed = await machineOf(lab, failedName);

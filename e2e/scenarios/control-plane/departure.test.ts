@@ -1,16 +1,18 @@
 import type { AutopilotStatus } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, must } from "../../support/cluster-os.ts";
 import { machinesByRole, machineOf } from "../../support/machines.ts";
 import { allReady, clusterNodes, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { nodeStates, onMachine } from "../../support/slurm.ts";
+
+const cluster = scenario({ nodes: 4, minutes: 8, diskGib: 4, group: "lab" });
 
 describe("servers that leave or fail", function () {
   this.timeout(6 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let leaver: Machine;
   let leaverName = "";
   let worker: Machine;
@@ -19,7 +21,7 @@ describe("servers that leave or fail", function () {
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(4);
+    await cluster.boot();
     const machines = await machinesByRole(lab);
     worker = machines.worker;
     workerName = await nodeNameOf(worker.number);

@@ -1,19 +1,27 @@
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { LAB, must } from "../../support/cluster-os.ts";
+import { must } from "../../support/cluster-os.ts";
 import { kubectlOn } from "../../support/local-kubectl.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { waitUntilHealthy, etcdLeader, rolesOf, statusOf } from "../../support/health.ts";
+
+const cluster = scenario({
+  nodes: 7,
+  up: ["--failed-server-grace", "60s"],
+  minutes: 15,
+  diskGib: 6,
+  group: "long",
+});
 
 describe("a cluster of seven nodes with five voters", function () {
   this.timeout(12 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let failed: readonly Machine[] = [];
 
   before("seven machines boot", async function () {
     this.timeout(20 * MINUTE_MS);
-    await bootFreshLab(7, "--failed-server-grace", "60s");
+    await cluster.boot();
     await waitUntilHealthy(lab);
     expect((await rolesOf(lab)).servers).to.have.length(5);
   });

@@ -1,11 +1,10 @@
 import { NAMESPACE, ROLES_OBJECT } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { LAB } from "../../support/cluster-os.ts";
 import { kubectlOn } from "../../support/local-kubectl.ts";
 import { thaw } from "../../support/programs.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import {
   autopilotLeader,
   waitUntilHealthy,
@@ -35,15 +34,23 @@ kill -STOP "$pid"
 echo "$pid"
 `;
 
+const cluster = scenario({
+  nodes: 5,
+  up: ["--failed-server-grace", "30s"],
+  minutes: 10,
+  diskGib: 5,
+  group: "long",
+});
+
 describe("two of three servers fail permanently, one after the other, and two workers replace them", function () {
   this.timeout(6 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   const failed: Machine[] = [];
 
   before("five machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(5, "--failed-server-grace", "30s");
+    await cluster.boot();
     await waitUntilHealthy(lab);
   });
 

@@ -1,7 +1,6 @@
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { LAB } from "../../support/cluster-os.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { waitUntilHealthy, haveVotersWithout, rolesOf, statusOf } from "../../support/health.ts";
 
 const KEYS = "/etc/kubernetes/pki/etcd";
@@ -24,15 +23,23 @@ const STEPS = [
   ["a complete record", `grep --quiet '"act":"promote".*"isComplete":true' ${ACTION_RECORD}`],
 ] as const;
 
+const cluster = scenario({
+  nodes: 4,
+  up: ["--failed-server-grace", "20s"],
+  minutes: 10,
+  diskGib: 4,
+  group: "long",
+});
+
 describe("a worker replaces a failed server, and its bootstrap is killed at every step of the promotion", function () {
   this.timeout(4 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let failed: Machine;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(4, "--failed-server-grace", "20s");
+    await cluster.boot();
     await waitUntilHealthy(lab);
   });
 

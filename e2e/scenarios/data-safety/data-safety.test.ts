@@ -1,8 +1,6 @@
-/** Disks, snapshots, alerts, backups and recovery. With CLUSTER_OS_KEEP_LAB, a running lab is used as it is. */
-import { Lab } from "@cluster-os/lab";
-import { LAB } from "../../support/cluster-os.ts";
-import { addMissingUsers, allowForSlowNodes, bootFullLab } from "../../support/full-lab.ts";
-import { MINUTE_MS, tearDownLab } from "../../support/scenario.ts";
+/** Disks, snapshots, alerts, backups and recovery. */
+import { addMissingUsers, bootWithHub } from "../../support/full-lab.ts";
+import { MINUTE_MS, scenario, SLOW_NODES, tearDownLab } from "../../support/scenario.ts";
 import { alertsForDeadNode, alertsSetup } from "./alerts.part.ts";
 import { backupToDisk } from "./backup.part.ts";
 import { addedDisk } from "./disks.part.ts";
@@ -27,15 +25,23 @@ const PARTS = {
   recovery,
 };
 
+const cluster = scenario({
+  nodes: 3,
+  features: "all",
+  ...SLOW_NODES,
+  repeatOnGuests: true,
+  minutes: 30,
+  diskGib: 28,
+  group: "long",
+});
+
 describe("no file is lost", function () {
   this.timeout(20 * MINUTE_MS);
-  const lab = new Lab({ name: LAB });
-
-  allowForSlowNodes();
+  const { lab } = cluster;
 
   describe("on three nodes with unequal disks", () => {
     before("the cluster has two users", async () => {
-      await bootFullLab(lab, 3, "--storage-sizes", "12Gi,4Gi,3Gi");
+      await bootWithHub(cluster, "--storage-sizes", "12Gi,4Gi,3Gi");
       await addMissingUsers(lab, "ada", "grace");
     });
     after(tearDownLab);
@@ -43,7 +49,10 @@ describe("no file is lost", function () {
   });
 
   describe("on a new cluster", () => {
-    before("one node boots", () => bootFullLab(lab, 1));
+    before("one node boots", async function () {
+      if (!cluster.spec.reuse) await bootWithHub(cluster, "--nodes", "1");
+      else if ((await lab.machines()).length !== 1) this.skip();
+    });
     after(tearDownLab);
     restoreFromNothing(lab);
   });

@@ -1,18 +1,17 @@
 import { randomBytes } from "node:crypto";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
-import { type NodeStatus } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { NodeStatus } from "@cluster-os/api";
+import type { Machine } from "@cluster-os/lab";
 import { LocalApiClient } from "@cluster-os/api/drivers";
 import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { addInterface, actAsRouter, isolatePorts } from "../../support/links.ts";
-import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs } from "../../support/cluster-os.ts";
 import { examine, waitForFinding } from "../../support/doctor.ts";
 import { linkLocalAddressOf } from "../../support/firewall.ts";
-import { tearDownLab } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 
-const MINUTE_MS = 60_000;
 const CONFIG = "/etc/cluster-os/cluster-os.yaml";
 const BOOTSTRAP = "cluster-os-bootstrap";
 const STATE = "/var/lib/cluster-os";
@@ -20,17 +19,19 @@ const STATE = "/var/lib/cluster-os";
 const COPIED = ["identity", "state"] as const;
 const FAKETIME = "/run/systemd/system/cluster-os-bootstrap.service.d/faketime.conf";
 
+const cluster = scenario({ nodes: 2, capabilities: ["host-files"], minutes: 10, diskGib: 4, group: "lab" });
+
 /**
  * Typical setup mistakes and doctor's findings for them. Most need only two nodes that wait for each other, and no Kubernetes.
  */
 describe("doctor names the cause", function () {
   this.timeout(3 * MINUTE_MS);
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   const keys = [randomBytes(32).toString("base64"), randomBytes(32).toString("base64")] as const;
 
   before("two machines boot, with different join keys", async function () {
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
+    await cluster.down();
     // The machines keep running after `up` times out; their state is wiped below. The tests build their own routers and broken
     // networks on the bare link.
     await clusterOs(["up", "--nodes", "2", "--network", "link-local", "--timeout", "1"]);

@@ -1,50 +1,37 @@
-import { ENVIRONMENT_AGENT_PATH, ENVIRONMENTS_READY_CONDITION, findCondition } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import { ENVIRONMENTS_READY_CONDITION, findCondition } from "@cluster-os/api";
+import type { Machine } from "@cluster-os/lab";
+import { Cluster } from "@cluster-os/lab-cluster";
 import { expect } from "chai";
-import { kubectl, LAB } from "../../support/cluster-os.ts";
-import { labNodes, type LabNode } from "../../support/machines.ts";
+import { kubectl } from "../../support/cluster-os.ts";
+import type { LabNode } from "../../support/machines.ts";
 import { clusterNodes } from "../../support/nodes.ts";
-import {
-  bootFreshLab,
-  tearDownLab,
-  eventually,
-  MINUTE_MS,
-  SLOW_NODES,
-  waitAtLeast,
-} from "../../support/scenario.ts";
+import { tearDownLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 import { addUser, ssh, uniqueName } from "../../support/users.ts";
 
-/** Adds the hooks that give each test of a suite a healthy cluster, so that it can run alone. */
-export function useCluster(): EnvironmentsCluster {
-  const cluster = new EnvironmentsCluster();
-  // Most checks start kubectl, which takes CPU time from the cluster.
-  before(() => waitAtLeast(4 * MINUTE_MS, 2000));
-  before("three nodes boot", () => cluster.boot());
-  beforeEach("the cluster is healthy", () => cluster.becomeHealthy());
-  afterEach("the test's jobs and environments are removed", () => cluster.cleanUp());
-  after(() => waitAtLeast(0));
-  after(tearDownLab);
-  return cluster;
-}
+/** What a scenario declares for an {@link EnvironmentsCluster}. */
+export const ENVIRONMENT_NODES = {
+  nodes: 3,
+  features: "environments,jupyter",
+  timeoutScale: 3,
+  waits: { atLeastMs: 4 * MINUTE_MS, everyMs: 2000 },
+} as const;
 
-export class EnvironmentsCluster {
-  readonly lab = new Lab({ name: LAB });
+export class EnvironmentsCluster extends Cluster {
   readonly user = uniqueName("rosa");
-  nodes: readonly LabNode[] = [];
   readonly #environments: string[] = [];
 
-  /** With CLUSTER_OS_KEEP_LAB, a running lab with the package is used as it is. */
-  async boot(): Promise<void> {
-    const machines = process.env["CLUSTER_OS_KEEP_LAB"] === undefined ? [] : await this.lab.machines();
-    const found = await Promise.allSettled(
-      machines.map((one) => one.run(["test", "-e", ENVIRONMENT_AGENT_PATH])),
-    );
-    if (!found.some(({ status }) => status === "fulfilled"))
-      await bootFreshLab(3, "--features", "environments,jupyter", ...SLOW_NODES);
-    await this.becomeHealthy();
-    this.nodes = await labNodes(this.lab);
-    await addUser(this.lab, this.user, this.machines);
+  /** Adds the hooks that give each test of a suite a healthy cluster, so that it can run alone. */
+  addHooks(): void {
+    before("three nodes boot", async () => {
+      await this.boot();
+      await this.becomeHealthy();
+      await this.findNodes();
+      await addUser(this.lab, this.user, this.machines);
+    });
+    beforeEach("the cluster is healthy", () => this.becomeHealthy());
+    afterEach("the test's jobs and environments are removed", () => this.cleanUp());
+    after(tearDownLab);
   }
 
   /** Starts machines that are off, and waits until all have storage and environments, and are idle. */
@@ -66,13 +53,9 @@ export class EnvironmentsCluster {
     await eventually("a healthy cluster", check, 8 * MINUTE_MS);
   }
 
-  get machines(): readonly Machine[] {
-    return this.nodes.map(({ machine }) => machine);
-  }
-
   /** The machine that the user logs in to. */
   get login(): Machine {
-    return this.machines[0] ?? expect.fail("the cluster has not booted");
+    return this.first.machine;
   }
 
   /** The node that tests damage. */
@@ -94,9 +77,7 @@ export class EnvironmentsCluster {
 
   async #reconnect(): Promise<readonly Machine[]> {
     await this.lab.heal();
-    const machines = await this.lab.machines();
-    for (const machine of machines) if (!(await machine.status()).isRunning) await machine.start();
-    return machines;
+    return this.startAll();
   }
 
   async cleanUp(): Promise<void> {

@@ -5,17 +5,22 @@ import { buildCondaMirror, CONDA_MIRROR, quoteForShell } from "@cluster-os/lab";
 import { expect } from "chai";
 import { waitForVersion } from "../../support/environments.ts";
 import { addHubUser, reachHub } from "../../support/jupyter.ts";
-import { MINUTE_MS } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario } from "../../support/scenario.ts";
 import { uniqueName } from "../../support/users.ts";
-import { useCluster } from "./cluster.ts";
+import { ENVIRONMENT_NODES, EnvironmentsCluster } from "./cluster.ts";
 import { applyEnvironment } from "./tiny-environment.ts";
 
 const REPOSITORY = join(import.meta.dirname, "../../..");
 const EXAMPLE = join(REPOSITORY, "docs/examples/pytorch");
 
+const cluster = scenario(
+  { ...ENVIRONMENT_NODES, minutes: 30, diskGib: 22, group: "long" },
+  EnvironmentsCluster,
+);
+
 describe("PyTorch and mpi4py from a software environment", function () {
   this.timeout(40 * MINUTE_MS);
-  const cluster = useCluster();
+  cluster.addHooks();
 
   before("the environment is built", async () => {
     const file = join(EXAMPLE, "environment.yml");

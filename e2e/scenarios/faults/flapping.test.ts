@@ -1,25 +1,32 @@
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { LAB } from "../../support/cluster-os.ts";
 import { clusterNodes } from "../../support/nodes.ts";
 import { acceptsWrite } from "../../support/local-kubectl.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { waitUntilHealthy, rolesOf, statusOf } from "../../support/health.ts";
 
 const HALF_PERIOD_MS = 10_000;
 const DURATION_MS = 5 * MINUTE_MS;
 
+const cluster = scenario({
+  nodes: 4,
+  up: ["--failed-server-grace", "20s"],
+  minutes: 8,
+  diskGib: 4,
+  group: "long",
+});
+
 describe("a worker's link flaps", function () {
   this.timeout(4 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let servers: readonly Machine[];
   let worker: Machine;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(4, "--failed-server-grace", "20s");
+    await cluster.boot();
     await waitUntilHealthy(lab);
     const roles = await rolesOf(lab);
     servers = roles.servers;

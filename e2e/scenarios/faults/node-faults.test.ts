@@ -1,28 +1,30 @@
 import { findCondition } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { clusterOs, kubectlJson, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
 import { deployedOn, deployOn } from "../../support/deployment.ts";
 import { machinesByRole, readySince, type MachinesByRole } from "../../support/machines.ts";
 import { allReady, clusterNodes, isReady, nodeNameOf } from "../../support/nodes.ts";
 import { kubectlOn, acceptsWrite } from "../../support/local-kubectl.ts";
 import { signalProgram, thaw } from "../../support/programs.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 import { SlurmUse } from "../../support/slurm-use.ts";
 import { describeDaemons, CRITICAL_DAEMONS } from "./daemons.part.ts";
 import { describeFlood } from "./flood.part.ts";
 
+const cluster = scenario({ nodes: 4, minutes: 10, diskGib: 4, group: "lab" });
+
 describe("a cluster of three servers and a worker", function () {
   this.timeout(5 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let machines: MachinesByRole;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(4);
+    await cluster.boot();
     machines = await machinesByRole(lab);
   });
 

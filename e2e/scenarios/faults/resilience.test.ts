@@ -1,6 +1,5 @@
-import { Lab, type Machine } from "@cluster-os/lab";
-import { LAB, must } from "../../support/cluster-os.ts";
-import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
+import type { Machine } from "@cluster-os/lab";
+import { MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { waitUntilHealthy, rolesOf } from "../../support/health.ts";
 import { describeCertificates } from "./certificates.part.ts";
 import { describeClock } from "./clock.part.ts";
@@ -14,17 +13,22 @@ const MACHINES = Number(process.env["CLUSTER_OS_NODES"] ?? 5);
 /** Long enough for a server that boots later than the others, short enough to wait for. */
 const GRACE = "30s";
 
+const cluster = scenario({
+  nodes: MACHINES,
+  up: ["--failed-server-grace", GRACE],
+  minutes: 25,
+  diskGib: 5,
+  group: "resilience",
+});
+
 describe(`a cluster of ${MACHINES} nodes loses no acknowledged write`, function () {
   this.timeout(6 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
 
   before(`${MACHINES} machines boot`, async function () {
     this.timeout(15 * MINUTE_MS);
-    // Reuse the machines that an earlier run kept.
-    if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) await must(["down"]);
-    const up = ["up", "--nodes", String(MACHINES), "--failed-server-grace", GRACE, "--timeout", "780"];
-    await must(up);
+    await cluster.boot();
     await waitUntilHealthy(lab);
   });
 

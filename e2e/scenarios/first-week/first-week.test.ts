@@ -1,8 +1,6 @@
-/** What a lab does in its first week. With CLUSTER_OS_KEEP_LAB, a running lab is used as it is. */
-import { Lab } from "@cluster-os/lab";
-import { LAB } from "../../support/cluster-os.ts";
-import { addMissingUsers, allowForSlowNodes, bootFullLab } from "../../support/full-lab.ts";
-import { MINUTE_MS, tearDownLab } from "../../support/scenario.ts";
+/** What a lab does in its first week. */
+import { addMissingUsers, bootWithHub } from "../../support/full-lab.ts";
+import { MINUTE_MS, scenario, SLOW_NODES, tearDownLab } from "../../support/scenario.ts";
 import { account } from "./account.part.ts";
 import { administrator } from "./administrator.part.ts";
 import { groups } from "./groups.part.ts";
@@ -14,12 +12,20 @@ import { sources } from "./sources.part.ts";
 
 const PARTS = { groups, sources, kernel, names, userImport, account, launcher };
 
+const cluster = scenario({
+  nodes: 2,
+  features: "all",
+  ...SLOW_NODES,
+  minutes: 20,
+  diskGib: 12,
+  group: "long",
+});
+
 describe("a lab's first week, without internet", function () {
   this.timeout(20 * MINUTE_MS);
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
 
-  allowForSlowNodes();
-  before("two nodes boot", () => bootFullLab(lab, 2));
+  before("two nodes boot", () => bootWithHub(cluster));
   after(tearDownLab);
 
   describe("administrator:", () => administrator(lab));

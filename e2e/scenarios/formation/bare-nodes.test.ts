@@ -1,8 +1,7 @@
-import { Lab } from "@cluster-os/lab";
 import { ClusterStatus, MemberList } from "@cluster-os/api";
 import { systemRng, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, must } from "../../support/cluster-os.ts";
 import { expectServiceAcrossNodes } from "../../support/greeter.ts";
 import { hostState, type HostState } from "../../support/host-state.ts";
 import {
@@ -14,29 +13,30 @@ import {
   meshAddressOf,
   nodeNameOf,
 } from "../../support/nodes.ts";
-import { tearDownLab, keepJournalsIfFailed } from "../../support/scenario.ts";
+import { keepJournalsIfFailed, MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { expectCleanTeardown } from "../../support/teardown.ts";
 import { describeFirewall } from "./firewall.part.ts";
 import { describeLaterMachine } from "./later-machine.part.ts";
 import { describeSecrets } from "../../support/secrets/scan.ts";
 
-const MINUTE_MS = 60_000;
 const MACHINES = [1, 2, 3] as const;
+
+const cluster = scenario({ nodes: 3, up: ["--network", "link-local"], minutes: 8, diskGib: 4, group: "lab" });
 
 /** On a bare switch: no router, no DHCP and no name server. */
 describe("bare nodes become a cluster", function () {
   this.timeout(5 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let bare: HostState;
   /** What `up` printed. */
   let printed = "";
 
   before("three machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await must(["down"]);
+    await cluster.down();
     bare = await hostState();
-    printed = await must(["up", "--nodes", "3", "--network", "link-local", "--timeout", "780"]);
+    printed = await cluster.up();
   });
 
   after(tearDownLab);

@@ -1,9 +1,9 @@
 import { findCondition, type AutopilotStatus, type ClusterStatus } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, must } from "../../support/cluster-os.ts";
 import { clusterNodes, etcdVoters, isReady } from "../../support/nodes.ts";
-import { bootFreshLab, eventually, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 
 const CONFIG_FILE = "/etc/cluster-os/cluster-os.yaml";
@@ -16,17 +16,19 @@ const SIZES = [
   { machines: 5, voters: 3 },
 ] as const;
 
+const cluster = scenario({ nodes: 1, up: ["--expect", "1"], minutes: 15, diskGib: 5, group: "long" });
+
 describe("a cluster that grows from one machine to five and shrinks to three", function () {
   this.timeout(12 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let config = "";
   const written: string[] = [];
   const departed: number[] = [];
 
   before("one machine boots", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(1, "--expect", "1");
+    await cluster.boot();
     const [first] = await lab.machines();
     config = await (first ?? expect.fail("no machine")).run(["cat", CONFIG_FILE]);
   });

@@ -1,20 +1,27 @@
 import type { ClusterStatus } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
-import { tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { clusterOs, must } from "../../support/cluster-os.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
+
+const cluster = scenario({
+  nodes: 2,
+  up: ["--expect", "0", "--network", "link-local", "--no-wait"],
+  minutes: 15,
+  diskGib: 4,
+  group: "long",
+});
 
 describe("two pairs of machines that are partitioned from each other while they boot", function () {
   this.timeout(8 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let left: readonly Machine[] = [];
   let right: readonly Machine[] = [];
 
   beforeEach("each pair bootstraps a cluster", async () => {
-    await must(["down"]);
     // A partition would leave the router on one side only, so neither pair has one.
-    await must(["up", "--nodes", "2", "--expect", "0", "--network", "link-local", "--no-wait"]);
+    await cluster.boot();
     left = await lab.machines();
     const config = await left[0]!.run(["cat", "/etc/cluster-os/cluster-os.yaml"]);
     await lab.partition([

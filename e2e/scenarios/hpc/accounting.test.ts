@@ -7,11 +7,11 @@ import { expect } from "chai";
 import { execa } from "execa";
 import { must, patch } from "../../support/cluster-os.ts";
 import type { LabNode } from "../../support/machines.ts";
-import { tearDownLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { awaitSave, otherReplicas, isReplicated } from "../../support/slurm-state.ts";
 import { slurmCluster } from "../../support/slurm.ts";
 import { addUser, runAs, uniqueName } from "../../support/users.ts";
-import { StorageCluster } from "../storage/cluster.ts";
+import { STORAGE_NODES, StorageCluster } from "../storage/cluster.ts";
 
 const FILES = join(import.meta.dirname, "workflows");
 const DATABASE = "cluster-os-slurm-database.service";
@@ -25,7 +25,6 @@ int main(void) {
   return MPI_Finalize();
 }`;
 
-const cluster = new StorageCluster();
 const user = uniqueName("acct");
 
 /** Runs a script that has to succeed in the user's login shell. */
@@ -212,6 +211,8 @@ function disruptive(): void {
     expect(servers.filter(({ exitCode }) => exitCode === 0)).to.have.length(1);
   });
 }
+
+const cluster = scenario({ ...STORAGE_NODES, minutes: 20, diskGib: 16, group: "cluster" }, StorageCluster);
 
 describe("SLURM accounting", function () {
   this.timeout(5 * MINUTE_MS);

@@ -6,12 +6,12 @@ import { expect } from "chai";
 import { must, patch } from "../../support/cluster-os.ts";
 import { findingKinds, waitForFinding } from "../../support/doctor.ts";
 import type { LabNode } from "../../support/machines.ts";
-import { tearDownLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { isReplicated, isStartSaved } from "../../support/slurm-state.ts";
 import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
 import { metadataNode } from "../../support/storage.ts";
 import { addUser, runAs, uniqueName } from "../../support/users.ts";
-import { StorageCluster } from "../storage/cluster.ts";
+import { STORAGE_NODES, StorageCluster } from "../storage/cluster.ts";
 
 const SPOOL = "/var/lib/slurm/slurmd";
 const FULL = `the disk of ${SPOOL} is full`;
@@ -30,9 +30,10 @@ if world.rank == 0:
 world.barrier()
 `;
 
+const cluster = scenario({ ...STORAGE_NODES, minutes: 20, diskGib: 16, group: "cluster" }, StorageCluster);
+
 describe("node health and the MPI network (disruptive)", function () {
   this.timeout(15 * MINUTE_MS);
-  const cluster = new StorageCluster();
   const user = uniqueName("health");
   let controller: LabNode, node: LabNode, other: LabNode;
 

@@ -10,15 +10,19 @@ import {
   waitForState,
 } from "../../support/job-limits.ts";
 import type { LabNode } from "../../support/machines.ts";
-import { tearDownLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { jobState, MPI_PROGRAM, nodeStates, slurmCluster } from "../../support/slurm.ts";
-import { StorageCluster } from "../storage/cluster.ts";
+import { STORAGE_NODES, StorageCluster } from "../storage/cluster.ts";
 
 const WAIT_MS = 2.5 * MINUTE_MS;
-const cluster = new StorageCluster();
 const node = (): LabNode => cluster.three()[2];
 const showNode = (): Promise<string> => node().machine.run(["scontrol", "show", "node", node().name]);
 const setSpec = (spec: object): Promise<void> => patch("slurmcluster", "default", { spec });
+
+const cluster = scenario(
+  { ...STORAGE_NODES, capabilities: ["host-files"], minutes: 15, diskGib: 16, group: "cluster" },
+  StorageCluster,
+);
 
 describe("job confinement", function () {
   this.timeout(6 * MINUTE_MS);

@@ -4,6 +4,7 @@ import { built, kubectl, Pc, runJob, Site, statusOf, untilReady } from "@cluster
 import { expect } from "chai";
 import { createSeed } from "../../support/pc/seed.ts";
 import { usePcs } from "../../support/pc/suite.ts";
+import { scenario } from "../../support/scenario.ts";
 
 const site = new Site("expired");
 const pc = new Pc(site, "node", 1, "bios", 8192);
@@ -17,6 +18,8 @@ const DIRECTORIES = [
 ];
 /** The kubelet keeps its earlier client certificates beside the link to the current one. */
 const SUPERSEDED = /kubelet-client-\d{4}-.*\.pem$/;
+
+scenario({ nodes: 0, capabilities: ["shipped-kernel"], needs: ["images"], minutes: 50, diskGib: 10 });
 
 describe("a cluster that starts 13 months after it was switched off", function () {
   usePcs(this, site, [pc]);

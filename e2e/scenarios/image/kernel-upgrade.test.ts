@@ -6,6 +6,7 @@ import { buildRepository, serveRepository, useRepository } from "../../support/a
 import { brokenKernel, cloudKernel, type OfferedKernel } from "../../support/pc/kernels.ts";
 import { createSeed } from "../../support/pc/seed.ts";
 import { usePcs } from "../../support/pc/suite.ts";
+import { scenario } from "../../support/scenario.ts";
 import { ATTEMPT } from "../compat/rollout.ts";
 
 const site = new Site("kernel");
@@ -14,6 +15,8 @@ const pc = new Pc(site, "node", 1, "bios", 8192);
 const KERNEL_PIN = "99-cluster-os-kernel.cfg";
 /** Each check takes CPU time from the services that the test waits for. */
 const SELDOM_MS = 20_000;
+
+scenario({ nodes: 0, capabilities: ["shipped-kernel"], needs: ["images"], minutes: 60, diskGib: 10 });
 
 describe("cluster-os upgrade --debian with a new kernel and GRUB", function () {
   usePcs(this, site, [pc]);

@@ -3,10 +3,13 @@ import { built, kubectl, Pc, runJob, Site, statusOf, untilReady } from "@cluster
 import { expect } from "chai";
 import { createSeed } from "../../support/pc/seed.ts";
 import { usePcs } from "../../support/pc/suite.ts";
+import { scenario } from "../../support/scenario.ts";
 
 const site = new Site("image");
 const pc = new Pc(site, "bios", 1, "bios");
 const uefi = new Pc(site, "uefi", 2, "secure-boot");
+
+scenario({ nodes: 0, capabilities: ["shipped-kernel"], needs: ["images"], minutes: 25, diskGib: 10 });
 
 describe("the disk image of a node", function () {
   usePcs(this, site, [pc, uefi]);

@@ -16,6 +16,7 @@ import {
 } from "../../support/file-snapshots.ts";
 import { createSeed } from "../../support/pc/seed.ts";
 import { usePcs } from "../../support/pc/suite.ts";
+import { scenario } from "../../support/scenario.ts";
 
 const site = new Site("storage");
 const pc = new Pc(site, "a", 1, "bios");
@@ -55,6 +56,8 @@ head -c 8M /dev/urandom >/run/block
 for _ in $(seq ${FILE_MIB / 8}); do cat /run/block; done | tee /shared/large | cksum
 sync /shared/large
 `;
+
+scenario({ nodes: 0, capabilities: ["shipped-kernel"], needs: ["images"], minutes: 45, diskGib: 12 });
 
 // The lab's containers mount with FUSE, so only these tests reach the kernel's client.
 describe("shared storage on the disk image", function () {

@@ -3,16 +3,14 @@ import { createReadStream } from "node:fs";
 import { mkdtempDisposable, readdir, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { DEFAULT_LAN, Lab, labOptionsFrom, LAN, type Machine } from "@cluster-os/lab";
+import { DEFAULT_LAN, LAN, type Machine } from "@cluster-os/lab";
+import { findReadyServer } from "@cluster-os/lab-cluster";
 import { expect } from "chai";
 import { execa } from "execa";
 import { buildRepository, serveRepository, useRepository } from "../../support/apt-mirror.ts";
-import { LAB, must } from "../../support/cluster-os.ts";
 import { examine } from "../../support/doctor.ts";
 import { allReady } from "../../support/nodes.ts";
-import { tolerateOutages } from "../../support/outages.ts";
-import { findReadyServer } from "../../support/ready-server.ts";
-import { eventually, MINUTE_MS, tearDownLab, timed, waitAtLeast } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { waitForIdle, withController } from "../../support/slurm.ts";
 import { hasSharedHome } from "../../support/storage.ts";
 
@@ -48,18 +46,25 @@ async function upload(machine: Machine, file: string): Promise<void> {
   await machine.run(["dd", target, "bs=1M", "status=none"], { stdin: createReadStream(file) });
 }
 
+const cluster = scenario({
+  nodes: NODES,
+  features: "storage,jupyter",
+  capabilities: ["host-files"],
+  waits: { atLeastMs: 2 * MINUTE_MS, everyMs: 1500, outageMs: 4 * MINUTE_MS },
+  minutes: 20,
+  diskGib: 18,
+});
+
 describe("the Debian packages on a plain Debian 13", function () {
   this.timeout(15 * MINUTE_MS);
   this.bail(true);
-  const lab = new Lab({ ...labOptionsFrom(process.env), name: LAB });
+  const { lab } = cluster;
   let machines: readonly Machine[] = [];
   let debs: readonly string[] = [];
 
   before("two machines boot, and the router mirrors Debian", async function () {
     this.timeout(30 * MINUTE_MS);
-    waitAtLeast(2 * MINUTE_MS, 1500);
-    tolerateOutages(4 * MINUTE_MS);
-    await must(["down"]);
+    await cluster.down();
     await build(join(REPOSITORY, "tools/root-tree/build.sh"));
     const install = await commandsOf("3.");
     const built = await build(process.execPath, "tools/deb/build.ts");

@@ -1,14 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
-import {
-  JUPYTER_PACKAGE_PATH,
-  JUPYTERHUB_DEFAULTS,
-  JUPYTERHUB_NAME,
-  type JupyterHubSpec,
-} from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import { JUPYTERHUB_DEFAULTS, JUPYTERHUB_NAME, type JupyterHubSpec } from "@cluster-os/api";
+import type { Machine } from "@cluster-os/lab";
+import { Cluster } from "@cluster-os/lab-cluster";
 import type { HubUser } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
-import { LAB, patch } from "../../support/cluster-os.ts";
+import { patch } from "../../support/cluster-os.ts";
 import {
   addHubUser,
   expectCondition,
@@ -17,37 +13,23 @@ import {
   reachHub,
   type HubAccess,
 } from "../../support/jupyter.ts";
-import { labNodes, type LabNode } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
-import { bootFreshLab, eventually, MINUTE_MS, SLOW_NODES, timed } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { hasSharedHome } from "../../support/storage.ts";
 import { uniqueName } from "../../support/users.ts";
 
 /** The cluster that the tests share. Each test starts from a ready hub and can run alone. */
-export class JupyterCluster {
-  readonly lab = new Lab({ name: LAB });
-  nodes: readonly LabNode[] = [];
+export class JupyterCluster extends Cluster {
   #hub: HubAccess | undefined;
   #users: HubUser[] = [];
 
-  /** With CLUSTER_OS_KEEP_LAB, a running lab with the package is used as it is. */
-  async boot(): Promise<void> {
-    const machines = process.env["CLUSTER_OS_KEEP_LAB"] === undefined ? [] : await this.lab.machines();
-    const found = await Promise.allSettled(
-      machines.map((one) => one.run(["test", "-e", JUPYTER_PACKAGE_PATH])),
-    );
-    if (!found.some(({ status }) => status === "fulfilled"))
-      await bootFreshLab(3, "--features", "jupyter", ...SLOW_NODES);
-  }
-
   /** Starts machines that are off, and waits until all have /home and the hub responds. */
   async becomeReady(): Promise<void> {
-    const machines = await this.lab.machines();
-    for (const machine of machines) if (!(await machine.status()).isRunning) await machine.start();
+    const machines = await this.startAll();
     const isWhole = async (): Promise<boolean> =>
       (await allReady(machines.length)) && (await Promise.all(machines.map(hasSharedHome))).every(Boolean);
     await timed("all nodes are Ready and have /home", isWhole, 6 * MINUTE_MS);
-    if (this.nodes.length === 0) this.nodes = await labNodes(this.lab);
+    if (this.nodes.length === 0) await this.findNodes();
     await eventually("the JupyterHub is Ready", () => expectCondition("Ready", "True"), 9 * MINUTE_MS);
     this.#hub = await reachHub(this.lab, this.machine);
   }
@@ -58,11 +40,7 @@ export class JupyterCluster {
 
   /** A machine to run commands on. */
   get machine(): Machine {
-    return this.nodes[0]?.machine ?? expect.fail("the cluster has not booted");
-  }
-
-  node(name: string | undefined): LabNode {
-    return this.nodes.find((node) => node.name === name) ?? expect.fail(`there is no node ${name}`);
+    return this.first.machine;
   }
 
   /** A new user who is logged in. Their server is stopped after the test. */

@@ -5,7 +5,7 @@ import { expect } from "chai";
 import { must, patch } from "../../support/cluster-os.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { clusterNodes } from "../../support/nodes.ts";
-import { tearDownLab, eventually, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { JupyterCluster } from "../jupyter/cluster.ts";
 import { supportBundle } from "./support-bundle.part.ts";
 
@@ -22,9 +22,20 @@ interface Target {
   readonly lastError: string;
 }
 
+const cluster = scenario(
+  {
+    nodes: 3,
+    features: "jupyter",
+    timeoutScale: 3,
+    waits: { atLeastMs: 6 * MINUTE_MS, everyMs: 5000 },
+    minutes: 20,
+    diskGib: 16,
+  },
+  JupyterCluster,
+);
+
 describe("monitoring (disruptive)", function () {
   this.timeout(30 * MINUTE_MS);
-  const cluster = new JupyterCluster();
   let server: LabNode, victim: LabNode;
 
   async function request<T>(path: string): Promise<T> {
@@ -38,8 +49,6 @@ describe("monitoring (disruptive)", function () {
 
   before("three nodes with monitoring", async function () {
     this.timeout(45 * MINUTE_MS);
-    // Each check starts kubectl or a query, which takes CPU time from the cluster.
-    waitAtLeast(6 * MINUTE_MS, 5000);
     await cluster.boot();
     await cluster.becomeReady();
     const first = (await clusterNodes()).find(({ status }) => status?.roles?.includes("server"));
@@ -47,7 +56,6 @@ describe("monitoring (disruptive)", function () {
     victim = cluster.nodes.findLast((node) => node !== server) ?? expect.fail("one node is on");
     await setMonitoring(true);
   });
-  after(() => waitAtLeast(0));
   after(tearDownLab);
 
   describe("with all nodes on", () => {

@@ -7,8 +7,15 @@ import { LAB, labMachine, namesOf } from "../../support/cluster-os.ts";
 import * as health from "../../support/health.ts";
 import { createDiskWithData } from "../../support/pc/disk-images.ts";
 import { expectInstalledSystem } from "../../support/pc/install.ts";
-import { limitToJobs, onServer, POLL_MS, untilJoined, useLabWithPcs } from "../../support/pc/lab.ts";
-import { eventually, MINUTE_MS } from "../../support/scenario.ts";
+import {
+  limitToJobs,
+  onServer,
+  POLL_MS,
+  SERVER_FOR_PCS,
+  untilJoined,
+  useLabWithPcs,
+} from "../../support/pc/lab.ts";
+import { eventually, MINUTE_MS, scenario } from "../../support/scenario.ts";
 import {
   download,
   expectOff,
@@ -38,10 +45,12 @@ const BOOT_SCRIPT = "Cluster-OS network boot";
 const COMPLETE = "Installation complete";
 const ASKS_FOR_APPROVAL = /cluster-os approve (n-\w+)\s/;
 
+scenario({ ...SERVER_FOR_PCS, features: "storage", needs: ["images"], minutes: 60, diskGib: 30 });
+
 describe("PCs that install from a node over the network", function () {
   before("find the stick", () => void built("cluster-os-usb.img", "usb"));
   const settings = PRIVATE_SETTINGS.flatMap((line) => ["--config-line", line]);
-  useLabWithPcs(this, site, [bios, uefi, withData], ["--features", "storage", ...settings]);
+  useLabWithPcs(this, site, [bios, uefi, withData], settings);
 
   afterEach("show the log of network boot after a failure", async function () {
     if (this.currentTest?.isFailed()) console.log(await journal("--lines=40").catch(String));

@@ -1,7 +1,10 @@
 import { join } from "node:path";
 import { execa } from "execa";
+import { scenario } from "../../support/scenario.ts";
 
 const CLI = join(import.meta.dirname, "../../../apps/cli");
+
+scenario({ nodes: 0, minutes: 5, diskGib: 1 });
 
 // It needs no lab, but is too slow for a unit test.
 describe("the server of network boot", () => {

@@ -1,10 +1,8 @@
-import { Lab } from "@cluster-os/lab";
 import { expect } from "chai";
-import { LAB } from "../../support/cluster-os.ts";
 import { findingKinds, waitForFinding } from "../../support/doctor.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
 import { waitForLeases } from "../../support/network/leases.ts";
-import { bootFreshLab, tearDownLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 
 /** Inside 10.86.0.0/16, the mesh network of the default plan. */
 const SUBNET = "10.86.5.0/24";
@@ -14,16 +12,24 @@ const SUBNET = "10.86.5.0/24";
  */
 const LEASE_DELAY_S = 6;
 
+const cluster = scenario({
+  nodes: 2,
+  up: ["--lan-subnet", SUBNET, "--lease-delay", String(LEASE_DELAY_S)],
+  minutes: 5,
+  diskGib: 3,
+  group: "cluster",
+});
+
 describe("a LAN inside the default address plan, whose leases arrive late", function () {
   this.timeout(5 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let nodes: readonly LabNode[] = [];
   let leases: readonly string[] = [];
 
   before("two nodes boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(2, "--lan-subnet", SUBNET, "--lease-delay", String(LEASE_DELAY_S));
+    await cluster.boot();
     nodes = await labNodes(lab);
     leases = await waitForLeases(await lab.machines());
   });

@@ -1,11 +1,10 @@
-import { Lab } from "@cluster-os/lab";
 import { expect } from "chai";
-import { kubectlJson, LAB, must } from "../../support/cluster-os.ts";
+import { kubectlJson } from "../../support/cluster-os.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
 import { waitForLeases } from "../../support/network/leases.ts";
 import { expectOutsideNameInPods } from "../../support/network/names.ts";
 import { expectNodePortFromLaptop } from "../../support/network/node-port.ts";
-import { bootFreshLab, tearDownLab, eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { describeForeignFirewall } from "./foreign-firewall.part.ts";
 import { describeJobs } from "./jobs.part.ts";
 import type { LanCluster } from "./lan-cluster.ts";
@@ -19,14 +18,22 @@ const ADDRESS_PLAN = "addressPlan: { mesh: 10.40.0.0/16, services: 10.41.0.0/16,
 /** Leaves time to stop the router before it hands out a lease. In seconds. */
 const LEASE_DELAY_S = 10;
 
+const cluster = scenario({
+  nodes: NODES,
+  up: ["--lease-delay", String(LEASE_DELAY_S), "--config-line", ADDRESS_PLAN],
+  minutes: 15,
+  diskGib: 4,
+  group: "cluster",
+});
+
 /** Each test leaves the cluster healthy, so `--grep` can select any of them. */
 describe("three nodes behind an ordinary router", function () {
   this.timeout(6 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let nodes: readonly LabNode[] = [];
   let leasesAtFormation: readonly (string | undefined)[] = [];
-  const cluster: LanCluster = {
+  const lan: LanCluster = {
     lab,
     nodes: () => nodes,
     node: (number) => nodes[number - 1] ?? expect.fail(`there is no machine m${number}`),
@@ -34,16 +41,9 @@ describe("three nodes behind an ordinary router", function () {
 
   before("the cluster forms while the router is off, and then the router starts", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(
-      NODES,
-      "--no-wait",
-      "--lease-delay",
-      String(LEASE_DELAY_S),
-      "--config-line",
-      ADDRESS_PLAN,
-    );
+    await cluster.boot("--no-wait");
     await lab.router().stop();
-    await must(["up", "--nodes", String(NODES), "--timeout", "780"]);
+    await cluster.up();
     nodes = await labNodes(lab);
     leasesAtFormation = await Promise.all(nodes.map(({ machine }) => machine.lanAddress()));
     await lab.router().start();
@@ -54,7 +54,7 @@ describe("three nodes behind an ordinary router", function () {
 
   it("pods resolve outside names within a minute after the first name server appears", async () => {
     expect(leasesAtFormation).to.deep.equal([undefined, undefined, undefined]);
-    await expectOutsideNameInPods(cluster.node(1));
+    await expectOutsideNameInPods(lan.node(1));
   });
 
   it("uses the address plan of the config file", async () => {
@@ -76,9 +76,9 @@ describe("three nodes behind an ordinary router", function () {
   it("the laptop reaches a NodePort in openPorts on every node, and no other NodePort", () =>
     expectNodePortFromLaptop(lab, nodes));
 
-  describe("names", () => describeNames(cluster));
-  describe("jobs", () => describeJobs(cluster));
-  describe("a node repairs within a minute", () => describeRepair(cluster));
-  describe("readiness", () => describeReadiness(cluster));
-  describe("doctor", () => describeForeignFirewall(cluster));
+  describe("names", () => describeNames(lan));
+  describe("jobs", () => describeJobs(lan));
+  describe("a node repairs within a minute", () => describeRepair(lan));
+  describe("readiness", () => describeReadiness(lan));
+  describe("doctor", () => describeForeignFirewall(lan));
 });

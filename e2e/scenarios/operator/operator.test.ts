@@ -1,26 +1,28 @@
 import { findCondition } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { renderTest } from "@cluster-os/tools/chart";
 import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { clusterOs, kubectlJson, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
 import { machinesByRole, machineOf, readySince, type MachinesByRole } from "../../support/machines.ts";
 import { allReady, clusterNodes, isReady, nodeNameOf } from "../../support/nodes.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { steal, type Thief } from "../../support/stolen.ts";
 
 const DEPLOYMENT = "deployment/clusternode-operator";
 
+const cluster = scenario({ nodes: 4, minutes: 10, diskGib: 4, group: "lab" });
+
 describe("clusternode-operator", function () {
   this.timeout(5 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let machines: MachinesByRole;
   let worker = "";
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(4);
+    await cluster.boot();
     machines = await machinesByRole(lab);
     worker = await nodeNameOf(machines.worker.number);
   });

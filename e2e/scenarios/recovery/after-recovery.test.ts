@@ -1,19 +1,21 @@
 import { findCondition } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, must } from "../../support/cluster-os.ts";
 import { nodeNameOf } from "../../support/nodes.ts";
 import { kubectlOn } from "../../support/local-kubectl.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, submit } from "../../support/slurm.ts";
 import { takeSnapshot } from "../../support/snapshots.ts";
 import { autopilotLeader, waitUntilHealthy, etcdLeader, rolesOf } from "../../support/health.ts";
 
+const cluster = scenario({ nodes: 3, minutes: 12, diskGib: 4, group: "long" });
+
 describe("a cluster that changed after its last snapshot, and is restored from it", function () {
   this.timeout(6 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let survivor: Machine;
   let failed: readonly Machine[];
   let fourth: Machine;
@@ -24,7 +26,7 @@ describe("a cluster that changed after its last snapshot, and is restored from i
     "a job is queued, a fourth node joins, the join key is rotated, and two servers are destroyed",
     async function () {
       this.timeout(20 * MINUTE_MS);
-      await bootFreshLab(3);
+      await cluster.boot();
       await timed("all idle", async () => (await nodeStates(1))?.["idle"] === 3);
       await timed("three replicas", isFailoverReady);
       // The autopilot leader has the most cached state of the API that the restore will discard.

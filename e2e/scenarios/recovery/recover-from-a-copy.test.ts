@@ -1,19 +1,21 @@
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, must } from "../../support/cluster-os.ts";
 import { machinesByRole } from "../../support/machines.ts";
 import { allReady, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
 import { signalProgram } from "../../support/programs.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { SNAPSHOTS, takeSnapshot } from "../../support/snapshots.ts";
 import { statusOf } from "../../support/health.ts";
 
 const ETCD_DATA = "/var/lib/etcd/member/snap/db";
 
+const cluster = scenario({ nodes: 4, minutes: 10, diskGib: 4, group: "long" });
+
 describe("a control plane that is restored from a snapshot that only a worker has", function () {
   this.timeout(6 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let survivor: Machine;
   let worker: Machine;
   let failed: readonly Machine[];
@@ -22,7 +24,7 @@ describe("a control plane that is restored from a snapshot that only a worker ha
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(4);
+    await cluster.boot();
   });
 
   after(tearDownLab);

@@ -1,10 +1,10 @@
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, must } from "../../support/cluster-os.ts";
 import { expireKubeletCertificate } from "../../support/kubelet-certificate.ts";
 import { acceptsWrite } from "../../support/local-kubectl.ts";
 import { allReady, nodeNameOf } from "../../support/nodes.ts";
-import { bootFreshLab, MINUTE_MS, tearDownLab, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 
 const shortLife = (version: string): string => `apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
@@ -16,6 +16,8 @@ kubernetesVersion: ${version}
 certificateValidityPeriod: 1s
 `;
 
+const cluster = scenario({ nodes: 3, minutes: 10, diskGib: 4, group: "long" });
+
 /** Until it has reached the API, a kubelet starts static pods, but neither stops nor replaces them. */
 describe("servers whose kubelets start without an API", function () {
   this.timeout(10 * MINUTE_MS);
@@ -25,8 +27,8 @@ describe("servers whose kubelets start without an API", function () {
 
   before("three machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(3);
-    servers = await new Lab({ name: LAB }).machines();
+    await cluster.boot();
+    servers = await cluster.lab.machines();
   });
 
   after(tearDownLab);

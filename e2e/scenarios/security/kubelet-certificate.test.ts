@@ -1,10 +1,10 @@
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { kubectlJson, LAB } from "../../support/cluster-os.ts";
+import { kubectlJson } from "../../support/cluster-os.ts";
 import { expireKubeletCertificate, KUBELET_CERTIFICATE } from "../../support/kubelet-certificate.ts";
 import { machinesByRole, type MachinesByRole } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 
 const BOOTSTRAP = "/etc/kubernetes/bootstrap-kubelet.conf";
 
@@ -12,16 +12,18 @@ interface Lease {
   readonly spec: { readonly renewTime?: string };
 }
 
+const cluster = scenario({ nodes: 4, minutes: 10, diskGib: 4, group: "long" });
+
 /** This happens to a node that is off for longer than the last third of the certificate's lifetime. */
 describe("a node that was off until its kubelet's certificate expired", function () {
   this.timeout(10 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let machines: MachinesByRole;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(4);
+    await cluster.boot();
     machines = await machinesByRole(lab);
   });
 

@@ -1,27 +1,28 @@
 import { findCondition, KEYS_REPLACED_ANNOTATION, type ClusterNodeObject } from "@cluster-os/api";
-import { Lab } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, LAB, must, namesOf } from "../../support/cluster-os.ts";
+import { clusterOs, must, namesOf } from "../../support/cluster-os.ts";
 import { machinesByRole, type MachinesByRole } from "../../support/machines.ts";
 import { allReady, clusterNodes, nodeNameOf } from "../../support/nodes.ts";
 import { expectNewMungeKey, expectNewGossipKey, isMember, isPeer } from "../../support/revocation.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 
 const BOOTSTRAP = "cluster-os-bootstrap";
+
+const cluster = scenario({ nodes: 4, minutes: 8, diskGib: 4, group: "lab" });
 
 describe("a revoked node", function () {
   this.timeout(5 * MINUTE_MS);
   // Each test builds on the ones before it.
   this.bail(true);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let machines: MachinesByRole;
   let revoked = "";
   let publicKey = "";
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(4);
+    await cluster.boot();
     machines = await machinesByRole(lab);
     revoked = await nodeNameOf(machines.worker.number);
     publicKey = (await machines.worker.run(["wg", "show", "cos0", "public-key"])).trim();

@@ -1,12 +1,12 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, must } from "../../support/cluster-os.ts";
 import { machineOf } from "../../support/machines.ts";
 import { nodeNameOf } from "../../support/nodes.ts";
 import { signalProgram, thaw } from "../../support/programs.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { rotateSlurmKey, haveKey } from "../../support/slurm-keys.ts";
 import { describeLoad, startLoad } from "../../support/slurm-load.ts";
 import { SlurmUse } from "../../support/slurm-use.ts";
@@ -22,17 +22,17 @@ const FAST_SCHEDULING = "batch_sched_delay=0,sched_min_interval=0,bf_interval=1"
 /** munge holds only one key, so it rejects a message that is in flight during a rotation. */
 const MUNGE_FAILURE_RATE = 0.02;
 
+const cluster = scenario({ nodes: NODES, minutes: 15, diskGib: 4, group: "long" });
+
 describe("SLURM's messages signed by auth/slurm", function () {
   this.timeout(12 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let machines: readonly Machine[];
 
   before("three machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_USE_LAB"] === undefined) {
-      await bootFreshLab(NODES);
-    }
+    await cluster.boot();
     machines = await lab.machines();
   });
 

@@ -1,10 +1,10 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, must } from "../../support/cluster-os.ts";
 import { machineOf } from "../../support/machines.ts";
-import { tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { isStartSaved } from "../../support/slurm-state.ts";
 import { jobState, nodeStates, onMachine, slurmCluster, slurmctld, submit } from "../../support/slurm.ts";
 import { describeSecrets } from "../../support/secrets/scan.ts";
@@ -18,19 +18,20 @@ const NODES = 3;
 const GOOD: Parameters = [{ name: "MaxArraySize", value: "777" }];
 const EXAMPLE = join(import.meta.dirname, "../../../docs/examples/slurmcluster.yaml");
 
+const cluster = scenario({ nodes: NODES, up: ["--mpi"], minutes: 15, diskGib: 4, group: "lab" });
+
 describe("SLURM", function () {
   this.timeout(5 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let controller: Machine;
   let other: Machine;
 
   before("three machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_USE_LAB"] === undefined) {
-      await must(["down"]);
+    if (!cluster.spec.reuse) {
       // Like `make cluster`, which finishes with an MPI job.
-      const output = await must(["up", "--nodes", String(NODES), "--timeout", "780", "--mpi"]);
+      const output = await cluster.boot();
       expect(output).to.match(/^rank 2 on .+\nsum 3$/m);
     }
   });

@@ -1,7 +1,5 @@
-import { Lab } from "@cluster-os/lab";
-import { LAB } from "../../support/cluster-os.ts";
 import { machinesByRole, type MachinesByRole } from "../../support/machines.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 import { describeAgent } from "./agent.part.ts";
 import { describeUnsavedCompletion } from "./unsaved-completion.part.ts";
@@ -10,15 +8,17 @@ import { describeFullReplica, describeTwoFailed } from "./replicas.part.ts";
 
 const NODES = 4;
 
+const cluster = scenario({ nodes: NODES, minutes: 20, diskGib: 4, group: "resilience" });
+
 describe("SLURM on three servers and a worker", function () {
   this.timeout(6 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let parts: MachinesByRole;
 
   before("four machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(NODES);
+    await cluster.boot();
     parts = await machinesByRole(lab);
     await timed("all idle", async () => (await nodeStates(parts.worker.number))?.["idle"] === NODES);
   });

@@ -1,18 +1,20 @@
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { LAB, must } from "../../support/cluster-os.ts";
+import { must } from "../../support/cluster-os.ts";
 import { machineOf } from "../../support/machines.ts";
 import { clusterNodes } from "../../support/nodes.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 import { asUser, jobState, nodeStates, slurmCluster, submit, USER } from "../../support/slurm.ts";
 
 const NODES = 4;
 
+const cluster = scenario({ nodes: NODES, minutes: 10, diskGib: 4, group: "long" });
+
 describe("a SlurmCluster keeps its jobs through fundamental changes", function () {
   this.timeout(6 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   /** `spare` has no replica of the controller's state, and `holder` has one. */
   let spare: Machine;
   let holder: Machine;
@@ -21,7 +23,7 @@ describe("a SlurmCluster keeps its jobs through fundamental changes", function (
 
   before("four machines boot, and a job is queued", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(NODES);
+    await cluster.boot();
     await apply({});
     await timed("three replicas", isFailoverReady);
     const holders = await replicas();

@@ -1,8 +1,7 @@
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { LAB } from "../../support/cluster-os.ts";
 import { machineOf } from "../../support/machines.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { nodeStates, slurmCluster } from "../../support/slurm.ts";
 import { describeSecrets } from "../../support/secrets/scan.ts";
 import { describeRotationWithNodeOff } from "./keys.part.ts";
@@ -14,19 +13,19 @@ import { testTopology } from "./topology.part.ts";
 
 const NODES = 3;
 
+const cluster = scenario({ nodes: NODES, minutes: 15, diskGib: 4, group: "resilience" });
+
 describe("SLURM with site-specific settings", function () {
   this.timeout(6 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let controller: Machine;
   let other: Machine;
   let accounted: string;
 
   before("three machines boot", async function () {
     this.timeout(15 * MINUTE_MS);
-    if (process.env["CLUSTER_OS_USE_LAB"] === undefined) {
-      await bootFreshLab(NODES);
-    }
+    await cluster.boot();
     await timed("all idle", async () => (await nodeStates(1))?.["idle"] === NODES);
     await findController();
   });

@@ -1,16 +1,11 @@
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
+import { Cluster } from "@cluster-os/lab-cluster";
 import { expect } from "chai";
-import { LAB, must } from "../../support/cluster-os.ts";
 import { hostState, type HostState } from "../../support/host-state.ts";
-import { labNodes, type LabNode } from "../../support/machines.ts";
-import { bootFreshLab, SLOW_NODES } from "../../support/scenario.ts";
-
-export const NODES = 4;
+import type { LabNode } from "../../support/machines.ts";
 
 /** What the steps share. */
-export class SmokeCluster {
-  readonly lab = new Lab({ name: LAB });
-  nodes: readonly LabNode[] = [];
+export class SmokeCluster extends Cluster {
   /** What `cluster-os up` printed. */
   upOutput = "";
   /** The output of a job in the shared /home, and its content. */
@@ -18,21 +13,20 @@ export class SmokeCluster {
   #hostBefore: HostState | undefined;
   #failed: LabNode | undefined;
 
-  async boot(): Promise<void> {
-    await must(["down"]);
+  /** Without a fourth node, nothing replaces a failed server. */
+  get hasWorker(): boolean {
+    return this.size > 3;
+  }
+
+  async form(): Promise<void> {
+    await this.down();
     this.#hostBefore = await hostState();
-    const options = ["--failed-server-grace", "20s", "--features", "all", "--mpi"];
-    this.upOutput = await bootFreshLab(NODES, ...options, ...SLOW_NODES);
-    this.nodes = await labNodes(this.lab);
+    this.upOutput = await this.up("--failed-server-grace", this.hasWorker ? "20s" : "1h", "--mpi");
+    await this.findNodes();
   }
 
   get hostBefore(): HostState {
     return this.#hostBefore ?? expect.fail("the cluster has not booted");
-  }
-
-  /** The node on machine m1. */
-  get first(): LabNode {
-    return this.nodes[0] ?? expect.fail("the cluster has not booted");
   }
 
   /** The server that loses power, returns as a worker and is revoked. */
@@ -52,9 +46,5 @@ export class SmokeCluster {
   /** A machine to run commands on. */
   get survivor(): Machine {
     return this.survivors[0] ?? expect.fail("the cluster has not booted");
-  }
-
-  node(name: string | undefined): LabNode {
-    return this.nodes.find((node) => node.name === name) ?? expect.fail(`there is no node ${name}`);
   }
 }

@@ -4,7 +4,7 @@ import { applyExample } from "../../support/cluster-os.ts";
 import { environmentStatus, SCIENCE_EXAMPLE, waitForVersion } from "../../support/environments.ts";
 import { eventually, MINUTE_MS } from "../../support/scenario.ts";
 import { asUser, waitForIdle, withController } from "../../support/slurm.ts";
-import { NODES, type SmokeCluster } from "./cluster.ts";
+import type { SmokeCluster } from "./cluster.ts";
 
 /** Comes early, so that the build runs during the next steps. */
 export function environmentBuild(): void {
@@ -19,11 +19,11 @@ export function environment(cluster: SmokeCluster): void {
     this.timeout(25 * MINUTE_MS);
     const prefix = environmentPrefix(await waitForVersion("science"));
     await eventually("all nodes have it", async () => {
-      expect((await environmentStatus("science")).nodes).to.equal(`${NODES}/${NODES}`);
+      expect((await environmentStatus("science")).nodes).to.equal(`${cluster.size}/${cluster.size}`);
     });
     await waitForIdle(cluster.survivors);
     const program = "import numpy, os, sys; print(os.uname().nodename, sys.prefix, numpy.arange(5).sum())";
-    const script = `module load science && srun --chdir=/tmp --nodes=${NODES} python -c '${program}'`;
+    const script = `module load science && srun --chdir=/tmp --nodes=${cluster.size} python -c '${program}'`;
     const printed = await withController(() =>
       asUser(cluster.survivor.number, "bash", "--login", "-c", script),
     );

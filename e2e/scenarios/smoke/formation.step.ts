@@ -2,11 +2,11 @@ import { expect } from "chai";
 import { machinesByRole } from "../../support/machines.ts";
 import { allReady, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
 import { waitForValue, timed } from "../../support/scenario.ts";
-import { NODES, type SmokeCluster } from "./cluster.ts";
+import type { SmokeCluster } from "./cluster.ts";
 
 export function formation(cluster: SmokeCluster): void {
   it("forms a cluster of three servers and a worker", async () => {
-    await timed("all Ready", () => allReady(NODES));
+    await timed("all Ready", () => allReady(cluster.size));
     const { servers } = await machinesByRole(cluster.lab);
     const names = await Promise.all(servers.map(({ number }) => nodeNameOf(number)));
     expect(names).to.have.length(3);

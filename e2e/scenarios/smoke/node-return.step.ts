@@ -3,7 +3,7 @@ import { namesOf } from "../../support/cluster-os.ts";
 import { allReady, etcdVoters } from "../../support/nodes.ts";
 import { waitForValue, timed } from "../../support/scenario.ts";
 import { statusOf } from "../../support/health.ts";
-import { NODES, type SmokeCluster } from "./cluster.ts";
+import type { SmokeCluster } from "./cluster.ts";
 
 export function nodeReturn(cluster: SmokeCluster): void {
   it("the failed server returns to the same cluster as a worker", async () => {
@@ -15,7 +15,7 @@ export function nodeReturn(cluster: SmokeCluster): void {
       return role === "worker" && kubernetes.state === "ready";
     });
     await timed("its Node is back", async () => (await namesOf("nodes")).includes(name));
-    await timed("all Ready", () => allReady(NODES));
+    await timed("all Ready", () => allReady(cluster.size));
     const [own, other] = await waitForValue("both statuses", () =>
       Promise.all([statusOf(machine), statusOf(cluster.survivor)]),
     );

@@ -11,7 +11,7 @@ import { isFailoverReady } from "../../support/slurm-state.ts";
 import { slurmCluster, slurmctld } from "../../support/slurm.ts";
 import { changesSince, fingerprintsOf } from "../../support/fingerprints.ts";
 import { statusOf } from "../../support/health.ts";
-import { NODES, type SmokeCluster } from "./cluster.ts";
+import type { SmokeCluster } from "./cluster.ts";
 
 /** The units that bootstrap and node-agent manage. */
 const MANAGED =
@@ -28,7 +28,7 @@ export function restart(cluster: SmokeCluster): void {
 
 async function expectHarmlessRestart(cluster: SmokeCluster): Promise<void> {
   await timed("SLURM is ready for a failover", isFailoverReady);
-  await timed("all Ready", () => allReady(NODES));
+  await timed("all Ready", () => allReady(cluster.size));
   const { machine, name, before } = await waitForValue("a running slurmctld", async () => {
     const node = cluster.node((await slurmCluster()).status?.activeController?.node);
     return { ...node, before: await observe(node.machine) };
@@ -40,7 +40,7 @@ async function expectHarmlessRestart(cluster: SmokeCluster): Promise<void> {
   await machine.run(["systemctl", "restart", "cluster-os-bootstrap"]);
   await timed("bootstrap is back", async () => {
     const { members, kubernetes } = await statusOf(machine);
-    return members.alive === NODES && kubernetes.state === "ready";
+    return members.alive === cluster.size && kubernetes.state === "ready";
   });
   await machine.run(["systemctl", "restart", "cluster-os-node-agent"]);
   const renewals = new Set<string>();

@@ -3,7 +3,7 @@ import { must, namesOf } from "../../support/cluster-os.ts";
 import { allReady } from "../../support/nodes.ts";
 import { expectNewMungeKey, expectNewGossipKey, isMember, isPeer } from "../../support/revocation.ts";
 import { eventually, timed } from "../../support/scenario.ts";
-import { NODES, type SmokeCluster } from "./cluster.ts";
+import type { SmokeCluster } from "./cluster.ts";
 
 export function revocation(cluster: SmokeCluster): void {
   it("a revoked node leaves gossip, the mesh and Kubernetes", async () => {
@@ -17,7 +17,7 @@ export function revocation(cluster: SmokeCluster): void {
       async () => !(await isMember(survivors, failed.name)) && !(await isPeer(survivors, key)),
     );
     await timed("no Node", async () => !(await namesOf("nodes")).includes(failed.name));
-    await timed("only the others are left, all Ready", () => allReady(NODES - 1));
+    await timed("only the others are left, all Ready", () => allReady(cluster.size - 1));
   });
 
   it("the keys that it knew are replaced", async () => {

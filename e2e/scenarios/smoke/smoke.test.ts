@@ -2,8 +2,7 @@
  * The cluster of `make test`: one boot, then one step per feature. To cover a new feature, add a step file and list it below. Put it
  * before the power cut unless it is about the loss of a node. Steps wait for conditions and never sleep.
  */
-import { tolerateOutages } from "../../support/outages.ts";
-import { tearDownLab, MINUTE_MS, waitAtLeast } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { SmokeCluster } from "./cluster.ts";
 import { environment, environmentBuild } from "./environment.step.ts";
 import { formation } from "./formation.step.ts";
@@ -40,24 +39,30 @@ const STEPS = {
   teardown,
 };
 
-describe("smoke: the life of a four-node cluster", function () {
+const cluster = scenario(
+  {
+    nodes: 4,
+    minNodes: 3,
+    features: "all",
+    timeoutScale: 3,
+    waits: { atLeastMs: 6 * MINUTE_MS, everyMs: 1500, outageMs: 4 * MINUTE_MS },
+    repeatOnGuests: true,
+    minutes: 15,
+    diskGib: 19,
+  },
+  SmokeCluster,
+);
+
+describe("smoke: the life of a cluster", function () {
   this.timeout(15 * MINUTE_MS);
   // Each step builds on the ones before it.
   this.bail(true);
 
-  const cluster = new SmokeCluster();
-
-  before("four nodes boot", async function () {
+  before("the nodes boot", async function () {
     this.timeout(25 * MINUTE_MS);
-    // The nodes' own timeouts are three times the default. Each check starts kubectl, which takes CPU time from them.
-    waitAtLeast(6 * MINUTE_MS, 1500);
-    // On a busy host, the API can be unavailable for a minute at any time.
-    tolerateOutages(4 * MINUTE_MS);
-    await cluster.boot();
+    await cluster.form();
   });
 
-  after(() => waitAtLeast(0));
-  after(() => tolerateOutages(0));
   after(tearDownLab);
 
   for (const [name, step] of Object.entries(STEPS)) describe(name, () => step(cluster));

@@ -1,8 +1,11 @@
 import { join } from "node:path";
 import { execa } from "execa";
+import { scenario } from "../../support/scenario.ts";
 
 const REPOSITORY = join(import.meta.dirname, "../../..");
 const SUITES = join(REPOSITORY, "libs/backup/test/sandbox");
+
+scenario({ nodes: 0, minutes: 10, diskGib: 2, group: "cluster" });
 
 // It needs no lab, but is too slow for a unit test.
 describe("backup targets", () => {

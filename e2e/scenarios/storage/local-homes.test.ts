@@ -1,11 +1,11 @@
 /** A cluster with local homes installs cluster-os-storage, one node after the other. */
 import { join } from "node:path";
-import { findArtifacts, Lab } from "@cluster-os/lab";
+import { findArtifacts } from "@cluster-os/lab";
 import { expect } from "chai";
-import { clusterOs, LAB } from "../../support/cluster-os.ts";
+import { clusterOs } from "../../support/cluster-os.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
 import { installPackages } from "../../support/packages.ts";
-import { bootFreshLab, tearDownLab, eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { jobState, submit, waitForIdle } from "../../support/slurm.ts";
 import { hasSharedHome, isRedundant, storageReport, storageStatus } from "../../support/storage.ts";
 import { addUser, laptopKey, ssh } from "../../support/users.ts";
@@ -16,12 +16,20 @@ const USER = "ada";
 /** An account that Cluster-OS does not manage. */
 const LOCAL = "caretaker";
 
+const cluster = scenario({
+  nodes: 3,
+  capabilities: ["host-files"],
+  minutes: 15,
+  diskGib: 16,
+  group: "cluster",
+});
+
 describe("local homes become one shared /home", function () {
   this.timeout(10 * MINUTE_MS);
   // Each test builds on the ones before it.
   this.bail(true);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let nodes: readonly LabNode[] = [];
   let stream: WriteStream;
   const node = (index: number): LabNode => nodes[index] ?? expect.fail("the cluster has not booted");
@@ -35,7 +43,7 @@ describe("local homes become one shared /home", function () {
 
   before("three nodes boot without storage", async function () {
     this.timeout(15 * MINUTE_MS);
-    await bootFreshLab(3, "--features", "none");
+    await cluster.boot();
     nodes = await labNodes(lab);
     await waitForIdle(await lab.machines());
   });

@@ -1,30 +1,19 @@
 import { findCondition, STORAGE_STATE_DIRECTORY } from "@cluster-os/api";
-import { Lab } from "@cluster-os/lab";
 import { expect } from "chai";
-import { LAB, must } from "../../support/cluster-os.ts";
-import { eventually, MINUTE_MS, tearDownLab, timed } from "../../support/scenario.ts";
+import { must } from "../../support/cluster-os.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 import { hasSharedHome, storageReport, storageStatus } from "../../support/storage.ts";
+
+const cluster = scenario({ nodes: 1, features: "storage", minutes: 10, diskGib: 12, group: "cluster" });
 
 describe("two nodes that each created a cluster with shared storage", function () {
   this.timeout(20 * MINUTE_MS);
   after(tearDownLab);
 
   it("both store the files after the unused cluster has merged into the other", async () => {
-    const lab = new Lab({ name: LAB });
-    await must(["down"]);
+    const { lab } = cluster;
     // A partition would leave the router on one side only, so neither node has one.
-    await must([
-      "up",
-      "--nodes",
-      "1",
-      "--expect",
-      "0",
-      "--network",
-      "link-local",
-      "--features",
-      "storage",
-      "--no-wait",
-    ]);
+    await cluster.boot("--expect", "0", "--network", "link-local", "--no-wait");
     const used = (await lab.machines())[0] ?? expect.fail("the lab has no machine");
     await lab.partition([[1], [2]]);
     const unused = await lab.add(await used.run(["cat", "/etc/cluster-os/cluster-os.yaml"]));

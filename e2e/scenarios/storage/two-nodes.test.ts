@@ -1,20 +1,28 @@
-import { Lab } from "@cluster-os/lab";
 import { expect } from "chai";
-import { LAB, must } from "../../support/cluster-os.ts";
+import { must } from "../../support/cluster-os.ts";
 import { expectStatus, readChecksums, recoverStorage, writeRandomFiles } from "../../support/recovery.ts";
-import { bootFreshLab, eventually, MINUTE_MS, SLOW_NODES, tearDownLab } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { storageReport } from "../../support/storage.ts";
 
 const REDUNDANT = /2 copies on 2 nodes, redundant/;
 
+const cluster = scenario({
+  nodes: 2,
+  features: "storage",
+  timeoutScale: 3,
+  minutes: 12,
+  diskGib: 12,
+  group: "cluster",
+});
+
 describe("shared storage on two nodes", function () {
   this.timeout(20 * MINUTE_MS);
-  before(() => bootFreshLab(2, "--features", "storage", ...SLOW_NODES));
+  before(() => cluster.boot());
   after(tearDownLab);
 
   it("survives the loss of its only monitor, and takes that node back", async () => {
     await expectStatus(REDUNDANT, 6 * MINUTE_MS);
-    const machines = await new Lab({ name: LAB }).machines();
+    const machines = await cluster.lab.machines();
     const reports = await Promise.all(machines.map(storageReport));
     const failed = machines.find((_, index) => reports[index]?.monitor) ?? expect.fail("no monitor");
     const survivor = machines.find((machine) => machine !== failed) ?? expect.fail("no second node");

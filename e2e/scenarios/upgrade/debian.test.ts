@@ -1,17 +1,13 @@
-/**
- * Debian updates from a mirror on the router. With CLUSTER_OS_KEEP_LAB, a running lab is used, and each test can run alone:
- *
- *     CLUSTER_OS_KEEP_LAB=1 node --conditions=@cluster-os/source run.ts upgrade/debian --grep schedule
- */
+/** Debian updates from a mirror on the router. Each test can run alone. */
 import { findCondition } from "@cluster-os/api";
 import { LAN } from "@cluster-os/lab";
 import { expect } from "chai";
 import { patch } from "../../support/cluster-os.ts";
-import { allowForSlowNodes } from "../../support/full-lab.ts";
 import { versionFileOf } from "../../support/repack.ts";
-import { eventually, MINUTE_MS, tearDownLab, timed } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, scenario, SLOW_NODES, tearDownLab, timed } from "../../support/scenario.ts";
 import { storageStatus } from "../../support/storage.ts";
 import { ATTEMPT, printAttempts } from "../compat/rollout.ts";
+import { STORAGE_NODES } from "../storage/cluster.ts";
 import { COMMAND_MINUTES, DebianCluster } from "./debian-cluster.ts";
 
 const UPDATED = "/var/lib/cluster-os/debian-updated";
@@ -23,11 +19,14 @@ const CEPH_DAEMONS = ["osd", "mds"];
 /** An update of D-Bus needs a reboot. This package of it is small, and has no maintainer scripts. */
 const REBOOT_PACKAGE = "dbus-session-bus-common";
 
+const cluster = scenario(
+  { ...STORAGE_NODES, ...SLOW_NODES, capabilities: ["host-files"], minutes: 40, diskGib: 18 },
+  DebianCluster,
+);
+
 describe("cluster-os upgrade --debian", function () {
   this.timeout((COMMAND_MINUTES + 15) * MINUTE_MS);
-  const cluster = new DebianCluster();
 
-  allowForSlowNodes();
   before("three machines boot", () => cluster.boot());
   beforeEach("the cluster is healthy and idle", () => cluster.reset());
   afterEach("show the installation logs after a failure", async function () {

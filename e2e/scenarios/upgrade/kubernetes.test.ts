@@ -1,11 +1,11 @@
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { ClusterStatus } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
-import { clusterOs, kubectlJson, LAB, must } from "../../support/cluster-os.ts";
+import { clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
 import {
   buildNext,
   copyToMachine,
@@ -15,7 +15,7 @@ import {
 } from "../../support/kubernetes-upgrade.ts";
 import { machinesByRole, type MachinesByRole } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const EXAMPLE = join(ROOT, "docs/examples/greeter.yaml");
@@ -32,10 +32,12 @@ interface Pod {
   };
 }
 
+const cluster = scenario({ nodes: 4, minutes: 40, diskGib: 10 });
+
 describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function () {
   this.timeout(30 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let machines: MachinesByRole;
   let file = "";
   /** The version after the upgrade, for example "v1.35.4". */
@@ -48,7 +50,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
   before("four machines boot, and the package of the next version is built", async function () {
     this.timeout(40 * MINUTE_MS);
     ({ file, version } = await buildNext());
-    await bootFreshLab(4);
+    await cluster.boot();
     machines = await machinesByRole(lab);
     expect(await configuration()).to.include("ControlPlaneKubeletLocalMode");
     await applyExample();

@@ -1,7 +1,7 @@
 import type { ClusterStatus } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
-import { LAB, must } from "../../support/cluster-os.ts";
+import { must } from "../../support/cluster-os.ts";
 import {
   buildNext,
   copyToMachine,
@@ -11,12 +11,14 @@ import {
   type KubernetesPackage,
 } from "../../support/kubernetes-upgrade.ts";
 import { allReady, clusterNodes } from "../../support/nodes.ts";
-import { bootFreshLab, tearDownLab, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
+
+const cluster = scenario({ nodes: 3, minutes: 20, diskGib: 8 });
 
 describe(`a server that loses power during an upgrade of Kubernetes to ${NEXT}`, function () {
   this.timeout(30 * MINUTE_MS);
 
-  const lab = new Lab({ name: LAB });
+  const { lab } = cluster;
   let target: KubernetesPackage;
   let machines: readonly Machine[];
   let victim: Machine | undefined;
@@ -24,7 +26,7 @@ describe(`a server that loses power during an upgrade of Kubernetes to ${NEXT}`,
   before("three machines boot, and the package of the next version is built", async function () {
     this.timeout(40 * MINUTE_MS);
     target = await buildNext();
-    await bootFreshLab(3);
+    await cluster.boot();
     machines = await lab.machines();
   });
 

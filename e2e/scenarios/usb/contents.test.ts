@@ -6,9 +6,11 @@ import { basename, join } from "node:path";
 import { parseConfigFile } from "@cluster-os/config";
 import { built, partitionOf, Site } from "@cluster-os/lab-pc";
 import { expect } from "chai";
-import { MINUTE_MS } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario } from "../../support/scenario.ts";
 
 const RECIPE = join(import.meta.dirname, "../../../infra/image");
+
+scenario({ nodes: 0, needs: ["images"], minutes: 3, diskGib: 3 });
 
 describe("the system on the stick", function () {
   this.timeout(10 * MINUTE_MS);

@@ -3,10 +3,13 @@ import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { createDiskWithData } from "../../support/pc/disk-images.ts";
 import { usePcs } from "../../support/pc/suite.ts";
+import { scenario } from "../../support/scenario.ts";
 
 const site = new Site("data");
 const stick = new Stick(site);
 const pc = new Pc(site, "a", 1, "bios");
+
+scenario({ nodes: 0, capabilities: ["shipped-kernel"], needs: ["images"], minutes: 5, diskGib: 4 });
 
 describe("a PC with data that boots from the stick", function () {
   usePcs(this, site, [pc]);

@@ -13,6 +13,7 @@ import {
 } from "../../support/pc/disk-images.ts";
 import { verifiedRelease } from "../../support/pc/release.ts";
 import { usePcs } from "../../support/pc/suite.ts";
+import { scenario } from "../../support/scenario.ts";
 
 const site = new Site("disks");
 // A node that waits for two others never starts Kubernetes.
@@ -27,6 +28,14 @@ const pcs = {
 const images = join(site.directory, "disks");
 const joinKey = randomBytes(32).toString("base64");
 const FROM_STICK = { stick: stick.image, first: "stick" } as const;
+
+scenario({
+  nodes: 0,
+  capabilities: ["shipped-kernel"],
+  needs: ["images", "release"],
+  minutes: 60,
+  diskGib: 16,
+});
 
 describe("the released installer on second-hand PCs", function () {
   usePcs(this, site, Object.values(pcs), { independent: true });

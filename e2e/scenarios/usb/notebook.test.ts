@@ -2,11 +2,14 @@ import { Pc, Site, Stick } from "@cluster-os/lab-pc";
 import { expect } from "chai";
 import { expectInstalledSystem, install, INSTALLED } from "../../support/pc/install.ts";
 import { usePcs } from "../../support/pc/suite.ts";
+import { scenario } from "../../support/scenario.ts";
 import { notebook } from "./notebook.part.ts";
 
 const site = new Site("usb");
 const stick = new Stick(site);
 const pc = new Pc(site, "a", 1, "bios", 8192);
+
+scenario({ nodes: 0, capabilities: ["shipped-kernel"], needs: ["images"], minutes: 65, diskGib: 16 });
 
 describe("a blank PC, from the stick to a notebook", function () {
   usePcs(this, site, [pc]);

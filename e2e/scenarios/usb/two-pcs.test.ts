@@ -3,12 +3,15 @@ import { expect } from "chai";
 import { ACCESS_POINT, addWifi, removeWifi, untilWifiLease } from "../../support/pc/access-point.ts";
 import { expectInstalledSystem, install } from "../../support/pc/install.ts";
 import { usePcs } from "../../support/pc/suite.ts";
+import { scenario } from "../../support/scenario.ts";
 
 const site = new Site("pcs");
 // With `expect`, B stays idle until A is on, and both are initial members. A later node would need Kubernetes for its admission.
 const stick = new Stick(site, { timeoutScale: TIMEOUT_SCALE, expect: 2 });
 const a = new Pc(site, "a", 1, "bios");
 const b = new Pc(site, "b", 2, "secure-boot");
+
+scenario({ nodes: 0, capabilities: ["shipped-kernel"], needs: ["images"], minutes: 40, diskGib: 20 });
 
 // Kubernetes saturates the host once the cluster exists, so everything that needs no cluster comes first.
 describe("two PCs that install from one stick", function () {

@@ -2,7 +2,6 @@
 import type { Machine } from "@cluster-os/lab";
 import { renderConfig, slurmdVariables, type SlurmNode } from "@cluster-os/slurm";
 import { expect } from "chai";
-import { must } from "../../support/cluster-os.ts";
 import { plugDummyGpus } from "../../support/dummy-gpus.ts";
 import { eventually, lab, on, succeedsOn } from "../../support/emulated.ts";
 import {
@@ -13,7 +12,7 @@ import {
   sbatch,
   waitForState,
 } from "../../support/job-limits.ts";
-import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 
 const NODE: SlurmNode = {
@@ -60,6 +59,8 @@ let machine: Machine;
 /** The output of `slurmd -C`. */
 let detected = "";
 const node = () => ({ machine, name: NODE.name });
+
+const cluster = scenario({ nodes: 1, capabilities: ["shipped-kernel"], env: GUEST, minutes: 15, diskGib: 2 });
 
 if (process.env["CLUSTER_OS_VM_PART"] !== "machines")
   describe("job limits with cgroup v2 and hyper-threads", function () {
@@ -122,12 +123,7 @@ function itBindsToCores(): void {
 }
 
 async function boot(): Promise<void> {
-  await must(["down"]);
-  const environment = process.env;
-  process.env = { ...environment, ...GUEST };
-  await must(["up", "--driver", "qemu", "--nodes", "1", "--no-wait"]).finally(
-    () => (process.env = environment),
-  );
+  await cluster.boot("--no-wait");
   machine = await lab.machine(1);
   await eventually("SSH", () => succeedsOn(1, "true"), 10 * MINUTE_MS);
   await on(1, "systemctl", "mask", "--runtime", "--now", "cluster-os-bootstrap", "kubelet", "containerd");

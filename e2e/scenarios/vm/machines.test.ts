@@ -22,8 +22,7 @@ import {
 } from "../../support/emulated.ts";
 import { hostState, type HostState } from "../../support/host-state.ts";
 import { clusterNodes, isReady } from "../../support/nodes.ts";
-import { tolerateOutages } from "../../support/outages.ts";
-import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 
 /** The number of machines. It takes three to distinguish the failure of one node from the failure of all. */
 const NODES = Number(process.env["CLUSTER_OS_VM_NODES"] ?? 3);
@@ -32,10 +31,6 @@ const MACHINES = Array.from({ length: NODES }, (_, index) => index + 1);
 const SERVERS = process.env["CLUSTER_OS_VM_SERVERS"] ?? "1";
 /** Two cores cannot bring up three emulated nodes at once, so the third joins later. */
 const INITIAL_MEMBERS = NODES < 3 ? NODES : NODES - 1;
-const UP = [
-  ...["up", "--driver", "qemu", "--nodes", String(NODES), "--expect", String(INITIAL_MEMBERS)],
-  ...["--max-servers", SERVERS],
-];
 /**
  * "machines" stops before Kubernetes, which takes most of the time. "whole" also waits for the last node to join Kubernetes,
  * which on two cores takes a third of the run and tests nothing new.
@@ -56,6 +51,16 @@ const SYSTEM_PODS = [
   "workspace-operator",
 ];
 
+const cluster = scenario({
+  nodes: NODES,
+  capabilities: ["shipped-kernel"],
+  up: ["--expect", String(INITIAL_MEMBERS), "--max-servers", SERVERS],
+  // While the add-ons start, an emulated server can miss kubectl's fixed limit of 10 s for the TLS handshake.
+  waits: { outageMs: 5 * MINUTE_MS },
+  minutes: 60,
+  diskGib: 4,
+});
+
 describe(`${NODES} virtual machines with their own kernels`, function () {
   this.timeout(40 * MINUTE_MS);
   // Each test builds on the ones before it.
@@ -73,10 +78,10 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
   };
 
   before("the machines are powered on", async () => {
-    if (!(await canReuseMachines())) {
-      await must(["down"]);
+    if (!cluster.spec.reuse) {
+      await cluster.down();
       bare = await hostState();
-      await must([...UP, "--no-wait"]);
+      await cluster.up("--no-wait");
     }
     if (INITIAL_MEMBERS === NODES) return;
     // In a new lab, this interrupts its first boot.
@@ -179,10 +184,6 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
   });
 
   (PART === "machines" ? describe.skip : describe)("as a Kubernetes cluster", () => {
-    // While the add-ons start, an emulated server can miss kubectl's fixed limit of 10 s for the TLS handshake.
-    before(() => tolerateOutages(5 * MINUTE_MS));
-    after(() => tolerateOutages(0));
-
     describe("at startup", () => {
       // With only half of a two-core host, a starting server falls so far behind that its controllers exit.
       before(async () => {
@@ -336,7 +337,7 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
       const statuses = await Promise.all((await lab.machines()).map((machine) => machine.status()));
       const emulators = statuses.flatMap(({ leader }) => leader ?? []);
       expect(emulators).to.have.length(withPower().length);
-      await must(["down"]);
+      await cluster.down();
       // The host's init process takes a moment to reap them.
       await eventually("QEMU has exited", async () => !emulators.some(isAlive), MINUTE_MS);
       // For reused machines, there is no earlier host state to compare with.
@@ -344,14 +345,6 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
     });
   });
 });
-
-/** Whether to reuse the machines of an earlier run. CLUSTER_OS_KEEP_LAB both keeps and reuses them. */
-async function canReuseMachines(): Promise<boolean> {
-  if (process.env["CLUSTER_OS_KEEP_LAB"] === undefined) return false;
-  const statuses = await Promise.all((await lab.machines()).map((machine) => machine.status()));
-  // The machine that joins later is off during most of a run.
-  return statuses.length === NODES && statuses.slice(0, INITIAL_MEMBERS).every(({ isRunning }) => isRunning);
-}
 
 function isAlive(pid: number): boolean {
   try {

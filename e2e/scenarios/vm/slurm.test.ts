@@ -1,8 +1,7 @@
 import { expect } from "chai";
-import { must, patch } from "../../support/cluster-os.ts";
+import { patch } from "../../support/cluster-os.ts";
 import { eventually, on, SLOW_POLL_MS, succeedsOn } from "../../support/emulated.ts";
-import { tolerateOutages } from "../../support/outages.ts";
-import { tearDownLab, MINUTE_MS } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { nodeStates, slurmCluster } from "../../support/slurm.ts";
 
 const GIB = 2 ** 30;
@@ -11,6 +10,18 @@ const UNIT = "slurmd.service";
 const GROUP = `/sys/fs/cgroup/system.slice/${UNIT}`;
 /** Allocates and writes this many bytes, and prints their number. */
 const takeMemory = (bytes: number): readonly string[] => ["python3", "-c", `print(len(bytearray(${bytes})))`];
+
+const cluster = scenario({
+  nodes: 1,
+  capabilities: ["shipped-kernel"],
+  up: ["--max-servers", "1"],
+  env: { CLUSTER_OS_VM_SLURM: "1", CLUSTER_OS_VM_MEMORY: String(MEMORY_GIB * 1024) },
+  // While the add-ons start, an emulated server can miss kubectl's fixed limit of 10 s for the TLS handshake.
+  waits: { outageMs: 5 * MINUTE_MS },
+  minutes: 30,
+  diskGib: 2,
+  group: "long",
+});
 
 // CLUSTER_OS_VM_PART=machines selects only the tests that need no Kubernetes, and SLURM needs it.
 if (process.env["CLUSTER_OS_VM_PART"] !== "machines")
@@ -33,15 +44,9 @@ function describeSlurmLimits(this: Mocha.Suite): void {
     on(1, "systemctl", "show", `--property=${name}`, "--value", UNIT);
 
   before("the machine is powered on", async () => {
-    process.env["CLUSTER_OS_VM_SLURM"] = "1";
-    process.env["CLUSTER_OS_VM_MEMORY"] = String(MEMORY_GIB * 1024);
-    await must(["down"]);
-    await must(["up", "--driver", "qemu", "--nodes", "1", "--max-servers", "1", "--no-wait"]);
+    await cluster.boot("--no-wait");
   });
 
-  // While the add-ons start, an emulated server can miss kubectl's fixed limit of 10 s for the TLS handshake.
-  before(() => tolerateOutages(5 * MINUTE_MS));
-  after(() => tolerateOutages(0));
   after(tearDownLab);
 
   it("runs jobs as a single-node cluster", async () => {

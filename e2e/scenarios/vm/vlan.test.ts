@@ -4,7 +4,7 @@ import { execa } from "execa";
 import { must } from "../../support/cluster-os.ts";
 import { eventually, lab, on, statusOf, succeedsOn } from "../../support/emulated.ts";
 import { buildImagePackage, installSetup, linksOf, writeTo, type Link } from "../../support/network-setup.ts";
-import { MINUTE_MS, tearDownLab } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 
 const MACHINES = [1, 2];
 /** A bridge of this host, without an uplink. */
@@ -20,6 +20,14 @@ const addressOf = (machine: number): string => `192.168.20.${10 + machine}`;
 const removeBridge = () => execa("ip", ["link", "delete", "dev", BRIDGE], { reject: false });
 const everywhere = async (check: (machine: number) => Promise<boolean>): Promise<boolean> =>
   (await Promise.all(MACHINES.map(check))).every(Boolean);
+
+const cluster = scenario({
+  nodes: 2,
+  capabilities: ["shipped-kernel"],
+  up: ["--max-servers", "1", "--bridge", BRIDGE],
+  minutes: 30,
+  diskGib: 3,
+});
 
 /** Uses virtual machines, because lab containers share the host's kernel, which may lack VLANs. */
 describe("two virtual machines on a tagged VLAN", function () {
@@ -69,22 +77,11 @@ describe("two virtual machines on a tagged VLAN", function () {
     (await statusOf(machine)).problems.find(({ kind }) => kind === "network-change-undone")?.message;
 
   before("the machines boot apart, and get the network setup of an installed node", async () => {
-    await must(["down"]);
+    await cluster.down();
     const archive = await buildImagePackage();
     await removeBridge();
     await execa("ip", ["link", "add", "name", BRIDGE, "up", "type", "bridge"]);
-    await must([
-      "up",
-      "--driver",
-      "qemu",
-      "--nodes",
-      "2",
-      "--max-servers",
-      "1",
-      "--bridge",
-      BRIDGE,
-      "--no-wait",
-    ]);
+    await cluster.up("--no-wait");
     // They must not find each other before they are on the VLAN.
     await lab.partition(MACHINES.map((one) => [one]));
     await eventually(
@@ -186,7 +183,7 @@ describe("two virtual machines on a tagged VLAN", function () {
   });
 
   it("leave the host's bridge without ports when the lab goes down", async () => {
-    await must(["down"]);
+    await cluster.down();
     expect((await execa("ip", ["-oneline", "link", "show", "master", BRIDGE])).stdout).to.equal("");
   });
 });

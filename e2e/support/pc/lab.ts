@@ -3,16 +3,24 @@ import { APPLY_ROLES_ANNOTATION, findCondition, type Condition } from "@cluster-
 import { isResumed, TIMEOUT_SCALE, type Pc, type Site } from "@cluster-os/lab-pc";
 import { describeError } from "@cluster-os/std";
 import { expect } from "chai";
-import { kubectl, kubectlJson, labMachine } from "../cluster-os.ts";
+import { currentCluster, kubectl, kubectlJson, labMachine } from "../cluster-os.ts";
 import type { ClusterNodeObject } from "../nodes.ts";
-import { tolerateOutages } from "../outages.ts";
-import { bootFreshLab, MINUTE_MS, tearDownLab } from "../scenario.ts";
+import { MINUTE_MS, tearDownLab } from "../scenario.ts";
 import { usePcs } from "./suite.ts";
 
 /** Each check of the server takes CPU time from the PCs. */
 export const POLL_MS = 10_000;
 /** The key of the taint that {@link limitToJobs} sets. */
 export const TAINT = "example.test/emulated";
+
+/** The server's part of a scenario's declaration. */
+export const SERVER_FOR_PCS = {
+  nodes: 1,
+  capabilities: ["host-files"],
+  timeoutScale: TIMEOUT_SCALE,
+  up: ["--max-servers", "1", "--lease-delay", "0", "--timeout", "1200"],
+  waits: { outageMs: 4 * MINUTE_MS },
+} as const;
 
 /**
  * Sets up a suite. A failed test does not stop it, so a test that needs an earlier result checks for it first. `options` go to
@@ -26,10 +34,8 @@ export function useLabWithPcs(
 ): void {
   suite.beforeAll("boot the server", async function (this: Mocha.Context) {
     this.timeout(60 * MINUTE_MS);
-    tolerateOutages(4 * MINUTE_MS);
     if (isResumed() && (await site.lan.isUp())) return;
-    const common = ["--max-servers", "1", "--lease-delay", "0", "--timeout", "1200"];
-    await bootFreshLab(1, ...common, "--config-line", `timeoutScale: ${TIMEOUT_SCALE}`, ...options);
+    await currentCluster().boot(...options);
   });
   usePcs(suite, site, pcs, { independent: true });
   suite.afterEach("show the cluster after a failure", async function (this: Mocha.Context) {

@@ -16,5 +16,5 @@ ln -s /repository/infra/systemd/libexec "$root/usr/lib/cluster-os/libexec"
 gcc -shared -fPIC -o "$root/usr/lib/cluster-os/fuse-acl.so" "$repository/infra/deb/cluster-os-storage/fuse-acl.c"
 mount --bind /dev/fuse "$root/dev/fuse"
 mount --bind "$seen" "$root/nodes"
-inside env --chdir=/repository /node --conditions=@cluster-os/source node_modules/mocha/bin/mocha.js --no-config --exit --bail \
+inside env --chdir=/repository /node --conditions=@cluster-os/source node_modules/mocha/bin/mocha.js --no-config --exit --bail --fail-zero \
   --grep "${ONLY:-.}" "apps/storage-agent/test/real-ceph/${SUITE:-recovery}.suite.ts"

@@ -1,32 +1,31 @@
 import { describeError } from "@cluster-os/std";
 import { expect } from "chai";
-import { retryWhile, tolerateOutages } from "../support/outages.ts";
-import { isApiUnavailable, isControllerUnavailable, isRepeatable } from "../support/transient.ts";
+import { Cluster } from "../src/index.ts";
+import { isApiUnavailable, isControllerUnavailable, isRepeatable } from "../src/transient.ts";
 
 const REFUSED = "dial tcp 127.0.0.1:7443: connect: connection refused";
 
 /** The outcome of a call that first fails with these messages. */
-function outcomeAfter(...messages: string[]): Promise<string> {
+function outcomeAfter(outageMs: number, ...messages: string[]): Promise<string> {
   const attempt = (isRepeat: boolean): Promise<string> => {
     const message = messages.shift();
     return message === undefined
       ? Promise.resolve(`repeated: ${isRepeat}`)
       : Promise.reject(new Error(message));
   };
-  return retryWhile(isApiUnavailable, attempt, 1).catch(describeError);
+  return new Cluster({ nodes: 1, waits: { outageMs } }, {})
+    .retryWhile(isApiUnavailable, attempt, 1)
+    .catch(describeError);
 }
 
 describe("outages in scenarios", () => {
-  afterEach(() => tolerateOutages(0));
-
-  it("retries nothing by default", async () => {
-    expect(await outcomeAfter(REFUSED)).to.include(REFUSED);
+  it("retries nothing unless outages are tolerated", async () => {
+    expect(await outcomeAfter(0, REFUSED)).to.include(REFUSED);
   });
 
   it("retries only while the API is unavailable", async () => {
-    tolerateOutages(60_000);
-    expect(await outcomeAfter(REFUSED, "no server is ready")).to.equal("repeated: true");
-    expect(await outcomeAfter(REFUSED, "Error from server (NotFound)")).to.include("NotFound");
+    expect(await outcomeAfter(60_000, REFUSED, "no server is ready")).to.equal("repeated: true");
+    expect(await outcomeAfter(60_000, REFUSED, "Error from server (NotFound)")).to.include("NotFound");
   });
 
   it("distinguishes an unavailable slurmctld from a failed job", () => {
