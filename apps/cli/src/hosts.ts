@@ -1,55 +1,10 @@
 import type { Duplex, Readable } from "node:stream";
-import type {
-  AlertTestReport,
-  AuditResponse,
-  ClusterStatus,
-  DebianAgeReport,
-  DebianUpdateRequest,
-  FirewallReport,
-  JoinKeyList,
-  LeaveResponse,
-  LeaveRequest,
-  RecoverResponse,
-  RecoverRequest,
-  MemberList,
-  NodeStatus,
-  PendingNodeEntry,
-  ReleaseReport,
-  ReleaseRequest,
-  RevokeResponse,
-  GossipKeyReport,
-  SupportReportResponse,
-  UpgradeReport,
-  UpgradeRequest,
-} from "@cluster-os/api";
+import type { NodeStatus } from "@cluster-os/api";
+import type { LocalApiClient } from "@cluster-os/api/drivers";
 import type { KubeClient } from "@cluster-os/kube";
 
 /** The local API of a node's bootstrap. */
-export interface LocalApi {
-  status(signal?: AbortSignal): Promise<NodeStatus>;
-  cluster(signal?: AbortSignal): Promise<ClusterStatus>;
-  members(signal?: AbortSignal): Promise<MemberList>;
-  firewall(signal?: AbortSignal): Promise<FirewallReport>;
-  ringKeys(signal?: AbortSignal): Promise<GossipKeyReport>;
-  rotateRingKey(signal?: AbortSignal): Promise<GossipKeyReport>;
-  leave(request?: LeaveRequest, signal?: AbortSignal): Promise<LeaveResponse>;
-  recover(request: RecoverRequest, signal?: AbortSignal): Promise<RecoverResponse>;
-  upgrade(signal?: AbortSignal): Promise<UpgradeReport>;
-  upgradeKubernetes(request: UpgradeRequest, signal?: AbortSignal): Promise<UpgradeReport>;
-  release(signal?: AbortSignal): Promise<ReleaseReport>;
-  upgradeRelease(request: ReleaseRequest, signal?: AbortSignal): Promise<ReleaseReport>;
-  updateDebian(request: DebianUpdateRequest, signal?: AbortSignal): Promise<ReleaseReport>;
-  debianAge(signal?: AbortSignal): Promise<DebianAgeReport>;
-  cancelRelease(signal?: AbortSignal): Promise<ReleaseReport>;
-  revoke(node: string, signal?: AbortSignal): Promise<RevokeResponse>;
-  pending(signal?: AbortSignal): Promise<readonly PendingNodeEntry[]>;
-  approve(node: string, signal?: AbortSignal): Promise<PendingNodeEntry>;
-  joinKeys(signal?: AbortSignal): Promise<JoinKeyList>;
-  rotateJoinKey(signal?: AbortSignal): Promise<JoinKeyList>;
-  supportReport(node: string, signal?: AbortSignal): Promise<SupportReportResponse>;
-  testAlerts(signal?: AbortSignal): Promise<AlertTestReport>;
-  audit(signal?: AbortSignal): Promise<AuditResponse>;
-}
+export type LocalApi = Omit<LocalApiClient, "agentCertificate" | "openBackupDisk">;
 
 export interface RunOptions {
   /**

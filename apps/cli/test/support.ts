@@ -68,7 +68,7 @@ export class FakeMachine implements LabMachine {
   /** Runs during `leave`, which completes when it resolves. */
   leaving: () => Promise<void> = () => Promise.resolve();
   captured: Captured = { exitCode: 1, stdout: "", stderr: "" };
-  waiting: readonly PendingNodeEntry[] = [];
+  waiting: PendingNodeEntry[] = [];
   log: AuditResponse = { genesis: "", entries: [] };
   revoked: RevokeResponse = {
     name: NAMES[2],

@@ -54,6 +54,8 @@ export interface LocalApiEndpoint {
   readonly description: string;
   readonly request?: z.ZodType;
   readonly answer: z.ZodType;
+  /** How long a client waits, if its own timeout is shorter. */
+  readonly timeoutMs?: number;
 }
 
 /** The routes of the local API. The server, the client and the reference page are derived from this table. */
@@ -111,6 +113,8 @@ export const LOCAL_API = {
     description: "Issues a client certificate for this node's node-agent. A server has the cluster sign it.",
     request: AgentCertificateRequest,
     answer: AgentCertificateResponse,
+    // A server has the cluster sign it, which takes as long as the slowest of three nodes.
+    timeoutMs: 30_000,
   },
   leave: {
     method: "POST",
@@ -122,6 +126,8 @@ export const LOCAL_API = {
       "replace a server, unless `anyway` is true. Canceling the request cancels the departure.",
     request: LeaveRequest,
     answer: LeaveResponse,
+    // A server first hands over its control-plane role, and all pods on the node are stopped.
+    timeoutMs: 900_000,
   },
   recover: {
     method: "POST",
@@ -133,6 +139,7 @@ export const LOCAL_API = {
       "Without confirmation, this is a dry run.",
     request: RecoverRequest,
     answer: RecoverResponse,
+    timeoutMs: 600_000,
   },
   upgrade: {
     method: "GET",
@@ -142,6 +149,7 @@ export const LOCAL_API = {
       "Each node's Kubernetes version and the progress of an upgrade, as printed by `cluster-os upgrade status -o " +
       "json`. Requires a ready server, like `revoke`.",
     answer: UpgradeReport,
+    timeoutMs: 30_000,
   },
   upgradeKubernetes: {
     method: "POST",
@@ -152,6 +160,8 @@ export const LOCAL_API = {
       "nodes are healthy. Requires a ready server, like `revoke`. Without confirmation, this is a dry run.",
     request: UpgradeRequest,
     answer: UpgradeReport,
+    // The package is copied and inspected.
+    timeoutMs: 120_000,
   },
   ...RELEASE_ROUTES,
   revoke: {
@@ -162,6 +172,7 @@ export const LOCAL_API = {
       "Permanently removes a node from the cluster. Requires a ready server; other nodes return 409 and name the servers.",
     request: RevokeRequest,
     answer: RevokeResponse,
+    timeoutMs: 30_000,
   },
   pending: {
     method: "GET",
@@ -199,6 +210,8 @@ export const LOCAL_API = {
     access: "group",
     description: "The signed audit log. Requires a ready server, like `revoke`.",
     answer: AuditResponse,
+    // After years, the log has several megabytes.
+    timeoutMs: 30_000,
   },
   testAlerts: {
     method: "POST",
@@ -206,6 +219,7 @@ export const LOCAL_API = {
     access: "root",
     description: "Sends a test alert to every receiver, and waits for the results. Requires a server.",
     answer: AlertTestReport,
+    timeoutMs: 240_000,
   },
   openBackupDisk: {
     method: "POST",
@@ -214,6 +228,7 @@ export const LOCAL_API = {
     description: "Makes the node with the backup disk serve it for three minutes. Requires a server.",
     request: BackupDiskRequest,
     answer: BackupDiskAccess,
+    timeoutMs: 300_000,
   },
   supportReport: {
     method: "POST",
@@ -222,10 +237,18 @@ export const LOCAL_API = {
     description: "Another node's part of a support bundle. Requires a server.",
     request: SupportReportRequest,
     answer: SupportReportResponse,
+    timeoutMs: 270_000,
   },
 } as const satisfies Readonly<Record<string, LocalApiEndpoint>>;
 
 export type LocalApiName = keyof typeof LOCAL_API;
+
+/** A route as a function. It takes the route's request, if there is one, and then `Rest`. */
+export type LocalApiFunction<Name extends LocalApiName, Rest extends unknown[]> = (
+  ...args: (typeof LOCAL_API)[Name] extends { request: infer Schema }
+    ? [request: z.output<Schema>, ...Rest]
+    : Rest
+) => Promise<z.output<(typeof LOCAL_API)[Name]["answer"]>>;
 
 /** The HTTP status and response body for a rejected request. */
 export interface LocalApiRejection {

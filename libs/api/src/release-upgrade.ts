@@ -115,6 +115,7 @@ export const RELEASE_ROUTES = {
     access: "group",
     description: "The progress of the unfinished or latest bundle or Debian update. Requires a ready server.",
     answer: ReleaseReport,
+    timeoutMs: 30_000,
   },
   upgradeRelease: {
     method: "POST",
@@ -123,6 +124,8 @@ export const RELEASE_ROUTES = {
     description: "Installs a release bundle on all nodes, one at a time. Requires a ready server.",
     request: ReleaseRequest,
     answer: ReleaseReport,
+    // Gigabytes may be verified and copied.
+    timeoutMs: 1_800_000,
   },
   cancelRelease: {
     method: "POST",
@@ -131,6 +134,7 @@ export const RELEASE_ROUTES = {
     description:
       "Ends that upgrade. A node that has not passed its health check rolls back. Requires a ready server.",
     answer: ReleaseReport,
+    timeoutMs: 30_000,
   },
   updateDebian: {
     method: "POST",
@@ -139,6 +143,7 @@ export const RELEASE_ROUTES = {
     description: "Installs Debian's updates from apt sources, one node at a time. Requires a ready server.",
     request: DebianUpdateRequest,
     answer: ReleaseReport,
+    timeoutMs: 1_800_000,
   },
   debianAge: {
     method: "GET",
@@ -146,5 +151,6 @@ export const RELEASE_ROUTES = {
     access: "group",
     description: "When each node last got Debian's updates.",
     answer: DebianAgeReport,
+    timeoutMs: 10_000,
   },
 } as const;

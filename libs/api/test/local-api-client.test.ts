@@ -3,6 +3,7 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { LOCAL_API, type LocalApiEndpoint, type LocalApiName } from "@cluster-os/api";
 import { LocalApiClient, LocalApiError } from "@cluster-os/api/drivers";
 import { expect } from "chai";
 
@@ -47,6 +48,26 @@ describe("LocalApiClient", () => {
       response.end(JSON.stringify(CLUSTER));
     });
     expect(await client.cluster()).to.deep.equal(CLUSTER);
+  });
+
+  for (const [name, endpoint] of Object.entries<LocalApiEndpoint>(LOCAL_API))
+    it(`has the method ${name}, which requests its route and can be aborted`, async () => {
+      const client = await listen(({ method, url, headers }, response) => {
+        response
+          .writeHead(409)
+          .end(JSON.stringify({ error: `${method} ${url} ${"content-type" in headers}` }));
+      });
+      const call = client[name as LocalApiName].bind(client) as (...args: unknown[]) => Promise<unknown>;
+      const args = endpoint.request ? ["request"] : [];
+      expect((await failure(call(...args))).message).to.equal(
+        `${endpoint.method} ${endpoint.path} ${args.length > 0}`,
+      );
+      expect(await call(...args, AbortSignal.abort()).catch(String)).to.include("AbortError");
+    });
+
+  it("waits as long as the route says, if its own timeout is shorter", async () => {
+    const client = await listen((_, response) => setTimeout(() => response.writeHead(409).end(), 50), 1);
+    expect((await failure(client.audit())).reason).to.equal("refused");
   });
 
   it("sends a body as JSON", async () => {

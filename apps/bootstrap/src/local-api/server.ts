@@ -1,72 +1,20 @@
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import {
-  AgentCertificateRequest,
   findEndpoint,
-  type AgentCertificateResponse,
-  type ClusterStatus,
-  type FirewallReport,
-  type LeaveResponse,
+  LOCAL_API,
   type LocalApiAccess,
+  type LocalApiEndpoint,
+  type LocalApiFunction,
   type LocalApiName,
   type LocalApiProblem,
-  type MemberList,
-  type NodeStatus,
-  ApproveRequest,
-  LeaveRequest,
-  RecoverRequest,
-  RevokeRequest,
-  SupportReportRequest,
-  DebianUpdateRequest,
-  ReleaseRequest,
-  UpgradeRequest,
-  BackupDiskRequest,
-  type AlertTestReport,
-  type BackupDiskAccess,
-  type AuditResponse,
-  type JoinKeyList,
-  type PendingNodeEntry,
-  type RecoverResponse,
-  type RevokeResponse,
-  type GossipKeyReport,
-  type SupportReportResponse,
-  type DebianAgeReport,
-  type ReleaseReport,
-  type UpgradeReport,
 } from "@cluster-os/api";
 import { describeError, type Logger } from "@cluster-os/std";
 import { z } from "zod";
 import { PeerApiError } from "../peer-api/protocol.ts";
 
-/** The local API's handlers, by endpoint. */
-export interface LocalApiHandlers {
-  status(): Promise<NodeStatus>;
-  cluster(): Promise<ClusterStatus>;
-  members(): Promise<MemberList>;
-  firewall(): Promise<FirewallReport>;
-  agentCertificate(request: AgentCertificateRequest, signal: AbortSignal): Promise<AgentCertificateResponse>;
-  ringKeys(): Promise<GossipKeyReport>;
-  rotateRingKey(): Promise<GossipKeyReport>;
-  /** Aborting the signal cancels the departure during the handover. */
-  leave(request: LeaveRequest, signal: AbortSignal): Promise<LeaveResponse>;
-  recover(request: RecoverRequest): Promise<RecoverResponse>;
-  release(): Promise<ReleaseReport>;
-  upgradeRelease(request: ReleaseRequest): Promise<ReleaseReport>;
-  updateDebian(request: DebianUpdateRequest): Promise<ReleaseReport>;
-  debianAge(): Promise<DebianAgeReport>;
-  cancelRelease(): Promise<ReleaseReport>;
-  upgrade(): Promise<UpgradeReport>;
-  upgradeKubernetes(request: UpgradeRequest): Promise<UpgradeReport>;
-  revoke(request: RevokeRequest): Promise<RevokeResponse>;
-  pending(): Promise<readonly PendingNodeEntry[]>;
-  approve(request: ApproveRequest): Promise<PendingNodeEntry>;
-  joinKeys(): Promise<JoinKeyList>;
-  rotateJoinKey(): Promise<JoinKeyList>;
-  supportReport(request: SupportReportRequest, signal: AbortSignal): Promise<SupportReportResponse>;
-  testAlerts(signal: AbortSignal): Promise<AlertTestReport>;
-  openBackupDisk(request: BackupDiskRequest, signal: AbortSignal): Promise<BackupDiskAccess>;
-  audit(): Promise<AuditResponse>;
-}
+/** The local API's handlers, by endpoint. The signal aborts when the client disconnects or bootstrap stops. */
+export type LocalApiHandlers = { [Name in LocalApiName]: LocalApiFunction<Name, [signal: AbortSignal]> };
 
 export interface LocalApiOptions {
   /** One socket per access level. Permission to open a socket is permission to use its endpoints. */
@@ -157,57 +105,9 @@ async function dispatch(
   request: IncomingMessage,
   signal: AbortSignal,
 ): Promise<unknown> {
-  switch (endpoint) {
-    case "status":
-      return handlers.status();
-    case "cluster":
-      return handlers.cluster();
-    case "members":
-      return handlers.members();
-    case "firewall":
-      return handlers.firewall();
-    case "ringKeys":
-      return handlers.ringKeys();
-    case "rotateRingKey":
-      return handlers.rotateRingKey();
-    case "agentCertificate":
-      return handlers.agentCertificate(AgentCertificateRequest.parse(await readJson(request)), signal);
-    case "leave":
-      return handlers.leave(LeaveRequest.parse(await readJson(request)), signal);
-    case "recover":
-      return handlers.recover(RecoverRequest.parse(await readJson(request)));
-    case "upgrade":
-    case "release":
-    case "debianAge":
-    case "cancelRelease":
-      return handlers[endpoint]();
-    case "updateDebian":
-      return handlers.updateDebian(DebianUpdateRequest.parse(await readJson(request)));
-    case "upgradeRelease":
-      return handlers.upgradeRelease(ReleaseRequest.parse(await readJson(request)));
-    case "upgradeKubernetes":
-      return handlers.upgradeKubernetes(UpgradeRequest.parse(await readJson(request)));
-    case "revoke":
-      return handlers.revoke(RevokeRequest.parse(await readJson(request)));
-    case "pending":
-      return handlers.pending();
-    case "approve":
-      return handlers.approve(ApproveRequest.parse(await readJson(request)));
-    case "joinKeys":
-      return handlers.joinKeys();
-    case "rotateJoinKey":
-      return handlers.rotateJoinKey();
-    case "supportReport":
-      return handlers.supportReport(SupportReportRequest.parse(await readJson(request)), signal);
-    case "testAlerts":
-      return handlers.testAlerts(signal);
-    case "openBackupDisk":
-      return handlers.openBackupDisk(BackupDiskRequest.parse(await readJson(request)), signal);
-    case "audit":
-      return handlers.audit();
-    default:
-      return endpoint satisfies never;
-  }
+  const { request: schema }: LocalApiEndpoint = LOCAL_API[endpoint];
+  const args = schema ? [schema.parse(await readJson(request)), signal] : [signal];
+  return (handlers[endpoint] as (...args: unknown[]) => Promise<unknown>)(...args);
 }
 
 async function readJson(request: IncomingMessage): Promise<unknown> {

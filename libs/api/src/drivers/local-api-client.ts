@@ -3,31 +3,8 @@ import { basename, dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { Timeouts } from "@cluster-os/std";
 import type { z } from "zod";
-import type { AlertTestReport } from "../alerts.ts";
 import type { BackupDiskAccess } from "../backup/disk.ts";
-import type { ClusterStatus, MemberList } from "../cli-output.ts";
-import type { FirewallReport } from "../firewall.ts";
-import type { GossipKeyReport } from "../gossip-keys.ts";
-import type {
-  AgentCertificateResponse,
-  AgentCertificateRequest,
-  AuditResponse,
-  JoinKeyList,
-  LeaveResponse,
-  LeaveRequest,
-  PendingNodeEntry,
-  RecoverResponse,
-  RecoverRequest,
-  RevokeResponse,
-  UpgradeReport,
-  UpgradeRequest,
-} from "../local-operations.ts";
-import type {
-  DebianAgeReport,
-  DebianUpdateRequest,
-  ReleaseReport,
-  ReleaseRequest,
-} from "../release-upgrade.ts";
+import type { LeaveResponse, LeaveRequest, PendingNodeEntry, RevokeResponse } from "../local-operations.ts";
 import {
   LOCAL_API,
   LOCAL_API_GROUP,
@@ -36,6 +13,8 @@ import {
   LocalApiProblem,
   type LocalApiAccess,
   type LocalApiEndpoint,
+  type LocalApiFunction,
+  type LocalApiName,
 } from "../local-api.ts";
 import type { NodeStatus } from "../node-status.ts";
 import type { SupportReportResponse } from "../support.ts";
@@ -68,17 +47,25 @@ export interface LocalApiClientOptions {
   readonly patience?: number;
 }
 
+type CustomMethod = "status" | "leave" | "revoke" | "approve" | "openBackupDisk" | "supportReport";
+
+/** Declares a method for each other route. The client's static block defines them. */
+const RouteMethods = class {} as new () => {
+  [Name in Exclude<LocalApiName, CustomMethod>]: LocalApiFunction<Name, [signal?: AbortSignal]>;
+};
+
 /**
  * Calls this node's bootstrap and validates each response against its schema. Failures are {@link
  * LocalApiError}s.
  */
-export class LocalApiClient {
+export class LocalApiClient extends RouteMethods {
   readonly #socketPaths: Readonly<Record<LocalApiAccess, string>>;
   readonly #timeoutMs: number;
   #statusTimeoutMs: number;
   #timeouts: Timeouts;
 
   constructor(options: LocalApiClientOptions = {}) {
+    super();
     const group = options.socketPath ?? LOCAL_API_SOCKET;
     const root = options.rootSocketPath ?? join(dirname(group), basename(LOCAL_API_ROOT_SOCKET));
     this.#socketPaths = { group, root };
@@ -89,142 +76,49 @@ export class LocalApiClient {
 
   /** Later calls use the node's `timeoutScale` if it is larger, because bootstrap scales its own waits for etcd and other nodes. */
   async status(signal?: AbortSignal): Promise<NodeStatus> {
-    const status = await this.#call(LOCAL_API.status, { signal, timeoutMs: this.#statusTimeoutMs });
+    const status = await this.#call(LOCAL_API.status, { signal }, this.#statusTimeoutMs);
     this.#statusTimeoutMs = this.#timeoutMs;
     if ((status.patience ?? 1) > this.#timeouts.scale) this.#timeouts = new Timeouts(status.patience);
     return status;
   }
 
-  cluster(signal?: AbortSignal): Promise<ClusterStatus> {
-    return this.#call(LOCAL_API.cluster, { signal });
-  }
-
-  members(signal?: AbortSignal): Promise<MemberList> {
-    return this.#call(LOCAL_API.members, { signal });
-  }
-
-  firewall(signal?: AbortSignal): Promise<FirewallReport> {
-    return this.#call(LOCAL_API.firewall, { signal });
-  }
-
-  ringKeys(signal?: AbortSignal): Promise<GossipKeyReport> {
-    return this.#call(LOCAL_API.ringKeys, { signal });
-  }
-
-  rotateRingKey(signal?: AbortSignal): Promise<GossipKeyReport> {
-    return this.#call(LOCAL_API.rotateRingKey, { signal });
-  }
-
-  agentCertificate(body: AgentCertificateRequest, signal?: AbortSignal): Promise<AgentCertificateResponse> {
-    // A server has the cluster sign it, which takes as long as the slowest of three nodes.
-    return this.#call(LOCAL_API.agentCertificate, {
-      body,
-      signal,
-      timeoutMs: Math.max(30_000, this.#timeoutMs),
-    });
-  }
-
-  leave(request: LeaveRequest = {}, signal?: AbortSignal): Promise<LeaveResponse> {
-    // A server first hands over its control-plane role, and all pods on the node are stopped.
-    return this.#call(LOCAL_API.leave, {
-      body: request,
-      signal,
-      timeoutMs: Math.max(900_000, this.#timeoutMs),
-    });
-  }
-
-  recover(request: RecoverRequest, signal?: AbortSignal): Promise<RecoverResponse> {
-    return this.#call(LOCAL_API.recover, {
-      body: request,
-      signal,
-      timeoutMs: Math.max(600_000, this.#timeoutMs),
-    });
-  }
-
-  upgrade(signal?: AbortSignal): Promise<UpgradeReport> {
-    return this.#call(LOCAL_API.upgrade, { signal, timeoutMs: Math.max(30_000, this.#timeoutMs) });
-  }
-
-  upgradeKubernetes(request: UpgradeRequest, signal?: AbortSignal): Promise<UpgradeReport> {
-    // The package is copied and inspected.
-    return this.#call(LOCAL_API.upgradeKubernetes, {
-      body: request,
-      signal,
-      timeoutMs: Math.max(120_000, this.#timeoutMs),
-    });
-  }
-
-  release(signal?: AbortSignal): Promise<ReleaseReport> {
-    return this.#call(LOCAL_API.release, { signal, timeoutMs: Math.max(30_000, this.#timeoutMs) });
-  }
-
-  upgradeRelease(request: ReleaseRequest, signal?: AbortSignal): Promise<ReleaseReport> {
-    // Gigabytes may be verified and copied.
-    return this.#call(LOCAL_API.upgradeRelease, { body: request, signal, timeoutMs: 1_800_000 });
-  }
-
-  updateDebian(request: DebianUpdateRequest, signal?: AbortSignal): Promise<ReleaseReport> {
-    return this.#call(LOCAL_API.updateDebian, { body: request, signal, timeoutMs: 1_800_000 });
-  }
-
-  debianAge(signal?: AbortSignal): Promise<DebianAgeReport> {
-    return this.#call(LOCAL_API.debianAge, { signal, timeoutMs: Math.max(10_000, this.#timeoutMs) });
-  }
-
-  cancelRelease(signal?: AbortSignal): Promise<ReleaseReport> {
-    return this.#call(LOCAL_API.cancelRelease, { signal, timeoutMs: Math.max(30_000, this.#timeoutMs) });
+  leave(body: LeaveRequest = {}, signal?: AbortSignal): Promise<LeaveResponse> {
+    return this.#call(LOCAL_API.leave, { body, signal });
   }
 
   revoke(node: string, signal?: AbortSignal): Promise<RevokeResponse> {
-    return this.#call(LOCAL_API.revoke, {
-      body: { node },
-      signal,
-      timeoutMs: Math.max(30_000, this.#timeoutMs),
-    });
-  }
-
-  pending(signal?: AbortSignal): Promise<readonly PendingNodeEntry[]> {
-    return this.#call(LOCAL_API.pending, { signal });
+    return this.#call(LOCAL_API.revoke, { body: { node }, signal });
   }
 
   approve(node: string, signal?: AbortSignal): Promise<PendingNodeEntry> {
     return this.#call(LOCAL_API.approve, { body: { node }, signal });
   }
 
-  joinKeys(signal?: AbortSignal): Promise<JoinKeyList> {
-    return this.#call(LOCAL_API.joinKeys, { signal });
-  }
-
-  rotateJoinKey(signal?: AbortSignal): Promise<JoinKeyList> {
-    return this.#call(LOCAL_API.rotateJoinKey, { signal });
-  }
-
-  audit(signal?: AbortSignal): Promise<AuditResponse> {
-    // After years, the log has several megabytes.
-    return this.#call(LOCAL_API.audit, { signal, timeoutMs: Math.max(30_000, this.#timeoutMs) });
-  }
-
-  testAlerts(signal?: AbortSignal): Promise<AlertTestReport> {
-    return this.#call(LOCAL_API.testAlerts, { signal, timeoutMs: 240_000 });
-  }
-
   openBackupDisk(node?: string, signal?: AbortSignal): Promise<BackupDiskAccess> {
-    return this.#call(LOCAL_API.openBackupDisk, { body: { node }, signal, timeoutMs: 300_000 });
+    return this.#call(LOCAL_API.openBackupDisk, { body: { node }, signal });
   }
 
   supportReport(node: string, signal?: AbortSignal): Promise<SupportReportResponse> {
-    return this.#call(LOCAL_API.supportReport, { body: { node }, signal, timeoutMs: 270_000 });
+    return this.#call(LOCAL_API.supportReport, { body: { node }, signal });
+  }
+
+  static {
+    for (const [name, endpoint] of Object.entries<LocalApiEndpoint>(LOCAL_API)) {
+      if (name in this.prototype) continue;
+      const value = function (this: LocalApiClient, ...args: unknown[]): Promise<unknown> {
+        const [body, signal] = endpoint.request ? args : [undefined, ...args];
+        return this.#call(endpoint, { body, signal: signal as AbortSignal | undefined });
+      };
+      Object.defineProperty(this.prototype, name, { value, writable: true, configurable: true });
+    }
   }
 
   async #call<Schema extends z.ZodType>(
     endpoint: LocalApiEndpoint & { readonly answer: Schema },
-    options: {
-      readonly body?: unknown;
-      readonly signal?: AbortSignal | undefined;
-      readonly timeoutMs?: number;
-    },
+    options: { readonly body?: unknown; readonly signal: AbortSignal | undefined },
+    ownTimeoutMs = this.#timeoutMs,
   ): Promise<z.output<Schema>> {
-    const timeoutMs = this.#timeouts.ms(options.timeoutMs ?? this.#timeoutMs);
+    const timeoutMs = this.#timeouts.ms(Math.max(endpoint.timeoutMs ?? 0, ownTimeoutMs));
     const timeout = AbortSignal.timeout(timeoutMs);
     const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout;
     let reply: { readonly status: number; readonly body: string };
