@@ -8,6 +8,7 @@ export * from "./informer/informer.ts";
 export { isSeen } from "./informer/plan.ts";
 export * from "./informer/store.ts";
 export * from "./leader/elector.ts";
+export { HeldLease } from "./leader/held-lease.ts";
 export {
   ELECTION_TIMES,
   OPERATOR_ELECTION_TIMES,

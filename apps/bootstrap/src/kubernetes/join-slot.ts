@@ -1,8 +1,7 @@
 import { nodeName, type NodeId } from "@cluster-os/identity";
-import type { KubeClient } from "@cluster-os/kube";
+import { HeldLease, type KubeClient } from "@cluster-os/kube";
 import type { Clock } from "@cluster-os/std";
 import { NAMESPACE } from "@cluster-os/api";
-import { HeldLease } from "../server/leadership.ts";
 
 /** Longer than any join takes. The lock of a node that dies during its join expires after this time. */
 export const SLOT_SECONDS = 180;

@@ -1,12 +1,11 @@
 import { nodeName } from "@cluster-os/identity";
 import { LABELS_OF_SERVERS } from "@cluster-os/kubernetes";
-import type { KubeClient } from "@cluster-os/kube";
+import { HeldLease, type KubeClient } from "@cluster-os/kube";
 import { JoinSlot } from "../kubernetes/join-slot.ts";
 import { ConfigurationObject } from "./cluster-configuration.ts";
 import { ClusterDns } from "./cluster-dns.ts";
 import { ClusterObjects } from "./cluster-objects.ts";
 import { AdmissionService } from "./admission/admission-service.ts";
-import { HeldLease } from "./leadership.ts";
 import type { MergeController } from "./merge/controller.ts";
 import { NodeEvents } from "./node-events.ts";
 import { NodeRestoration } from "./node-restoration.ts";

@@ -9,12 +9,13 @@ import { RESOURCES } from "../resource.ts";
 import type { Lease } from "../well-known.ts";
 import {
   ELECTION_TIMES,
-  type ElectionTimes,
+  emptyLease,
   planElection,
   planRelease,
-  type SeenLease,
   successorOf,
   withContent,
+  type ElectionTimes,
+  type SeenLease,
 } from "./plan.ts";
 
 export interface LeaderElectorOptions {
@@ -214,12 +215,7 @@ export class LeaderElector {
     );
     if (action.kind === "wait") return;
     try {
-      const emptyLease = {
-        apiVersion: "coordination.k8s.io/v1",
-        kind: "Lease",
-        metadata: { namespace, name },
-      };
-      const lease = withContent(this.#seen?.lease ?? emptyLease, action);
+      const lease = withContent(this.#seen?.lease ?? emptyLease(namespace, name), action);
       const verb = action.kind === "create" ? "create" : "replace";
       const written = await client[verb](RESOURCES.lease, lease, call);
       // An offer is not a renewal, so it must not restart the expiry timer.

@@ -113,3 +113,7 @@ export function withContent(lease: Lease, { spec, successor }: LeaseContent): Le
   const annotations = successor === undefined ? others : { ...others, [SUCCESSOR]: successor };
   return { ...lease, metadata: { ...lease.metadata, annotations }, spec };
 }
+
+export function emptyLease(namespace: string, name: string): Lease {
+  return { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { namespace, name } };
+}

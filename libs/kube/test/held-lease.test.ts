@@ -1,7 +1,6 @@
-import { KubeClient, RESOURCES } from "@cluster-os/kube";
-import { FakeApiServer, type Faults } from "@cluster-os/kube/testing";
 import { expect } from "chai";
-import { HeldLease } from "../../src/server/leadership.ts";
+import { HeldLease, KubeClient, RESOURCES } from "../src/index.ts";
+import { FakeApiServer, type Faults } from "./fake/index.ts";
 
 const DURATION_MS = 8000;
 const WALL_MS = Date.parse("2026-01-01T00:00:00Z");

@@ -1,6 +1,11 @@
-import { isSeen, microTime, RESOURCES, when, type KubeClient, type Lease } from "@cluster-os/kube";
-import { isUnchangedFor, observeValue, type ObservedValue } from "@cluster-os/reconcile";
+import { observeValue, type ObservedValue } from "@cluster-os/reconcile";
 import type { Instant } from "@cluster-os/std";
+import type { KubeClient } from "../client/client.ts";
+import { when } from "../client/error.ts";
+import { isSeen } from "../informer/plan.ts";
+import { RESOURCES } from "../resource.ts";
+import type { Lease } from "../well-known.ts";
+import { emptyLease, planElection, type SeenLease } from "./plan.ts";
 
 export interface HeldLeaseOptions {
   readonly kube: KubeClient;
@@ -47,24 +52,14 @@ export class HeldLease {
 
   /** Returns whether this node holds the Lease. `wallTime` (Unix ms) is informational; expiry is measured with `now`. */
   async tryHold(now: Instant, wallTime: number): Promise<boolean> {
-    const { holder, durationSeconds } = this.#options;
-    const renewTime = microTime(wallTime);
-    const spec = { holderIdentity: holder, leaseDurationSeconds: durationSeconds, renewTime };
-    const written = this.#written;
-    if (written) {
-      if (await this.#replace(written, { ...written.spec, ...spec })) return true;
-    } else if (this.isSeenRenewed(now) && this.#watched?.holder !== holder) return false;
-    const found = await this.#read();
-    if (!found) return this.#create({ ...spec, acquireTime: renewTime });
-    const current = found.spec ?? {};
-    this.#observed = observeValue(this.#observed, current.renewTime, now);
-    const isFree =
-      !current.holderIdentity ||
-      isUnchangedFor(this.#observed, (current.leaseDurationSeconds ?? 0) * 1000, now);
-    const isMine = current.holderIdentity === holder;
-    if (!isMine && !isFree) return false;
-    const taken = { acquireTime: renewTime, leaseTransitions: (current.leaseTransitions ?? 0) + 1 };
-    return this.#replace(found, { ...current, ...spec, ...(!isMine && taken) });
+    if (this.#written) {
+      if (await this.#claim({ lease: this.#written, seenAt: now }, now, wallTime)) return true;
+    } else if (this.isSeenRenewed(now) && this.#watched?.holder !== this.#options.holder) return false;
+    const lease = await this.#read();
+    if (!lease) return this.#claim(undefined, now, wallTime);
+    this.#observed = observeValue(this.#observed, lease.spec?.renewTime, now);
+    // The holder keeps the Lease through the last millisecond of its duration.
+    return this.#claim({ lease, seenAt: this.#observed.changedAt + 1 }, now, wallTime);
   }
 
   /** Releases the Lease, so that the next holder need not wait for it to expire. Throws if that could not be written. */
@@ -83,26 +78,21 @@ export class HeldLease {
     return found;
   }
 
-  #create(spec: NonNullable<Lease["spec"]>): Promise<boolean> {
-    const { kube, name, namespace } = this.#options;
-    const lease = {
-      apiVersion: "coordination.k8s.io/v1",
-      kind: "Lease",
-      metadata: { name, namespace },
-      spec,
-    };
-    return this.#write(kube.create(RESOURCES.lease, lease), (error) => error.isConflict);
-  }
-
-  #replace(found: Lease, spec: NonNullable<Lease["spec"]>): Promise<boolean> {
-    const request = this.#options.kube.replace(RESOURCES.lease, { ...found, spec });
-    return this.#write(request, (error) => error.isConflict || error.isNotFound);
-  }
-
-  /** Returns false if another node wrote first. */
-  async #write(request: Promise<Lease>, isLostRace: Parameters<typeof when>[0]): Promise<boolean> {
+  /** Returns false if another node holds the Lease, or wrote first. */
+  async #claim(seen: SeenLease | undefined, at: Instant, wallTime: number): Promise<boolean> {
+    const { kube, name, namespace, holder: identity, durationSeconds } = this.#options;
+    const action = planElection(
+      seen,
+      { identity, isMisplaced: false },
+      { at, wallTime },
+      durationSeconds * 1000,
+    );
+    if (action.kind === "wait" || action.kind === "offer") return false;
+    const lease = { ...(seen?.lease ?? emptyLease(namespace, name)), spec: action.spec };
     this.#written = undefined;
-    this.#written = await request.catch(when(isLostRace, undefined));
+    this.#written = await kube[action.kind](RESOURCES.lease, lease).catch(
+      when((error) => error.isConflict || (action.kind === "replace" && error.isNotFound), undefined),
+    );
     return this.#written !== undefined;
   }
 }
