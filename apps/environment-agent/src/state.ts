@@ -14,8 +14,8 @@ import {
   LATEST_DESIRED_PATH,
   WAKE_PATH,
 } from "@cluster-os/environments/node";
+import { readJsonIfValid } from "@cluster-os/std/drivers";
 import { z } from "zod";
-import { readJson } from "./drivers/files.ts";
 
 export const STORE_RECORD_PATH = `${ENVIRONMENTS_RUN_DIRECTORY}/store.json`;
 
@@ -28,14 +28,14 @@ const StoreRecord = z.object({
 export type StoreRecord = z.infer<typeof StoreRecord>;
 
 export async function readStoreRecord(): Promise<StoreRecord> {
-  return (await readJson(STORE_RECORD_PATH, StoreRecord)) ?? { failures: {}, removed: [] };
+  return (await readJsonIfValid(STORE_RECORD_PATH, StoreRecord)) ?? { failures: {}, removed: [] };
 }
 
 /** A version that is both wanted and listed for removal is kept. */
 export async function readDesired(): Promise<EnvironmentsDesired | undefined> {
   const desired =
-    (await readJson(LATEST_DESIRED_PATH, EnvironmentsDesired)) ??
-    (await readJson(ENVIRONMENTS_DESIRED_PATH, EnvironmentsDesired));
+    (await readJsonIfValid(LATEST_DESIRED_PATH, EnvironmentsDesired)) ??
+    (await readJsonIfValid(ENVIRONMENTS_DESIRED_PATH, EnvironmentsDesired));
   return (
     desired && {
       ...desired,
@@ -51,9 +51,9 @@ export function storeRemovalsOf(desired: EnvironmentsDesired | undefined): Envir
 
 /** The build that is assigned to this node, unless it has ended. */
 export async function readOpenBuild(): Promise<{ build: EnvironmentBuild; hasStarted: boolean } | undefined> {
-  const build = await readJson(ASSIGNED_BUILD_PATH, EnvironmentBuild);
+  const build = await readJsonIfValid(ASSIGNED_BUILD_PATH, EnvironmentBuild);
   if (!build) return undefined;
-  const report = await readJson(BUILD_REPORT_PATH, EnvironmentBuildReport);
+  const report = await readJsonIfValid(BUILD_REPORT_PATH, EnvironmentBuildReport);
   if (report?.id !== build.id) return { build, hasStarted: false };
   return report.state === "Running" ? { build, hasStarted: true } : undefined;
 }

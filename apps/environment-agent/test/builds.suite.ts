@@ -11,11 +11,12 @@ import {
 } from "@cluster-os/api";
 import { ASSIGNED_BUILD_PATH, BUILD_REPORT_PATH } from "@cluster-os/environments/node";
 import { silentLogger } from "@cluster-os/std";
+import { readJsonIfValid } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
 import { runBuilds } from "../src/build/supervisor.ts";
 import { BUILD_USER, INPUT, OUTPUT, PROGRESS, UPLOADS } from "../src/build/workspace.ts";
-import { digestOf, readJson, writeJson } from "../src/drivers/files.ts";
+import { digestOf, writeJson } from "../src/drivers/files.ts";
 import { unmount } from "../src/drivers/mounts.ts";
 import { asArm64, emptyDisk, makeVersion, NEW, newNode } from "./node.ts";
 
@@ -38,7 +39,7 @@ async function attempt(
 ) {
   await writeJson(ASSIGNED_BUILD_PATH, { ...BUILD, ...more });
   await runBuilds({ start: async () => {}, runBuilder, stopBuilder }, silentLogger);
-  return readJson(BUILD_REPORT_PATH, EnvironmentBuildReport);
+  return readJsonIfValid(BUILD_REPORT_PATH, EnvironmentBuildReport);
 }
 
 async function succeed(platform = "linux-64"): Promise<string> {

@@ -14,8 +14,9 @@ import {
   type EnvironmentsDesired,
 } from "@cluster-os/api";
 import { silentLogger } from "@cluster-os/std";
+import { listDirectory } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { digestOf, listDirectory, writeJson } from "../src/drivers/files.ts";
+import { digestOf, writeJson } from "../src/drivers/files.ts";
 import { mount, unmount } from "../src/drivers/mounts.ts";
 import { sync } from "../src/local/sync.ts";
 import { runStoreWork } from "../src/store/work.ts";

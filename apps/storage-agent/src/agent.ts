@@ -9,14 +9,14 @@ import { directoryChanged } from "@cluster-os/host";
 import { distinct, Notifier } from "@cluster-os/reconcile";
 import { Loop, RESYNC_MS, type LoopSpec } from "@cluster-os/reconcile/drivers";
 import { describeError, Timeouts, type Clock, type Logger, type Rng } from "@cluster-os/std";
-import { waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
+import { pathExists, waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
 import { cephLayout, type StorageRoots } from "@cluster-os/storage";
 import { disksDirectory } from "./ceph/disk-store.ts";
 import { BUSY_MS } from "./ceph/node.ts";
 import { openCeph, type CephComponents } from "./ceph/components.ts";
 import type { StorageContext, StorageComponent } from "./context.ts";
 import { DiskReport, type DiskFacts } from "./disk-report.ts";
-import { exists, makeDirectory, readJson } from "./drivers/files.ts";
+import { makeDirectory, readJson } from "./drivers/files.ts";
 import type { Host } from "./host.ts";
 import { mountedMarker } from "./mount/reconciler.ts";
 import { prepareTakeover } from "./takeover/prepare.ts";
@@ -95,7 +95,10 @@ class Agent {
     using _resources = this.#resources;
     // A restart must not make a working mount look broken, so the first reconcile pass precedes any report.
     await this.#follow().catch((error: unknown) => this.#problems.set("configuration", describeError(error)));
-    if ((await exists(`${this.#options.roots.run}/mount-shared.json`)) && this.#desired?.disabled !== true)
+    if (
+      (await pathExists(`${this.#options.roots.run}/mount-shared.json`)) &&
+      this.#desired?.disabled !== true
+    )
       await waitFor(() => this.#ceph === undefined || this.#ceph.mount.status() !== undefined, {
         what: "the first probe",
         timeoutMs: 5_000,
@@ -180,7 +183,7 @@ class Agent {
   async #startCeph(desired: StorageNodeSpec): Promise<void> {
     const { host, roots, clock, logger, mountPoint, limitBytes } = this.#options;
     const layout = cephLayout(roots, desired.fsid);
-    const state = (await exists(mountedMarker(layout.cluster, "shared"))) ? "Unavailable" : "Starting";
+    const state = (await pathExists(mountedMarker(layout.cluster, "shared"))) ? "Unavailable" : "Starting";
     if (!host.hasAddress(desired.node.address)) {
       this.#waiting = { state, message: `waiting for the mesh address ${desired.node.address}` };
       return;

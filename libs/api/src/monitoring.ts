@@ -1,3 +1,4 @@
+import { parseJson } from "@cluster-os/std";
 import { z } from "zod";
 import { unknownSince } from "./resources/condition.ts";
 
@@ -49,9 +50,5 @@ export function overviewToShow(text: string | undefined, nowMs: number): Cluster
 }
 
 function parse(text: string | undefined): ClusterOverview | undefined {
-  try {
-    return ClusterOverview.parse(JSON.parse(text ?? ""));
-  } catch {
-    return undefined;
-  }
+  return parseJson(ClusterOverview, text);
 }

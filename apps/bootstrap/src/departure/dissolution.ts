@@ -1,5 +1,6 @@
 import { copyFile, mkdir, mkdtemp, rename } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { ignoreMissing } from "@cluster-os/std/drivers";
 import type { Settings } from "../settings.ts";
 
 type ClusterPaths = Pick<
@@ -21,10 +22,6 @@ export async function archiveCluster(paths: ClusterPaths, clusterId: string): Pr
   const directory = await mkdtemp(join(paths.archiveDirectory, `cluster-${clusterId}-`));
   await copyFile(paths.protocolStatePath, join(directory, basename(paths.protocolStatePath)));
   for (const path of [paths.clusterConfigurationPath, paths.snapshotsDirectory, paths.replicasDirectory])
-    await rename(path, join(directory, basename(path))).catch(unlessMissing);
+    await rename(path, join(directory, basename(path))).catch(ignoreMissing);
   return directory;
-}
-
-function unlessMissing(error: unknown): void {
-  if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
 }

@@ -9,6 +9,7 @@ import {
   type ServiceStatus,
 } from "@cluster-os/api";
 import { keyOf, type KubeObject, type Node } from "@cluster-os/kube";
+import { parseJson } from "@cluster-os/std";
 import { isNodeReady } from "../plan/kubernetes-node.ts";
 import type { ConditionResult } from "../plan/condition-result.ts";
 
@@ -136,9 +137,5 @@ function byAge({ metadata: left }: KubeObject, { metadata: right }: KubeObject):
 
 /** Undefined for a node of release 0.1.0, whose firewall would not open the ports. */
 function lanOf({ metadata }: Node): NodeLan | undefined {
-  try {
-    return NodeLan.parse(JSON.parse(metadata.annotations?.[NODE_LAN_ANNOTATION] ?? ""));
-  } catch {
-    return undefined;
-  }
+  return parseJson(NodeLan, metadata.annotations?.[NODE_LAN_ANNOTATION]);
 }

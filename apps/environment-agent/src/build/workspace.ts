@@ -12,8 +12,9 @@ import {
   type EnvironmentBuild,
 } from "@cluster-os/api";
 import { parseJson } from "@cluster-os/environments/node";
-import { execa } from "execa";
-import { ignoreMissing, removeTrees, writeJson } from "../drivers/files.ts";
+import { runProgram } from "@cluster-os/host";
+import { ignoreMissing } from "@cluster-os/std/drivers";
+import { removeTrees, writeJson } from "../drivers/files.ts";
 
 export const BUILD_USER = "cluster-os-build";
 export const INPUT = `${ENVIRONMENTS_RUN_DIRECTORY}/input`;
@@ -30,8 +31,8 @@ export async function prepareWorkspace(
   await clearWorkspace({ keepDownloads: true });
   await mkdir(dirname(WORK), { recursive: true });
   for (const path of [INPUT, OUTPUT, PROGRESS, WORK]) await mkdir(path, { recursive: true, mode: 0o750 });
-  await execa("chown", [`root:${BUILD_USER}`, INPUT]);
-  await execa("chown", [`${BUILD_USER}:`, OUTPUT, PROGRESS, WORK]);
+  await runProgram("chown", [`root:${BUILD_USER}`, INPUT]);
+  await runProgram("chown", [`${BUILD_USER}:`, OUTPUT, PROGRESS, WORK]);
   await writeJson(join(INPUT, "request.json"), request);
   await writeJson(join(INPUT, "settings.json"), settings);
   if (!lock) return;

@@ -1,9 +1,7 @@
 import { createHash } from "node:crypto";
-import { open, readdir, type FileHandle } from "node:fs/promises";
-import { parseJson } from "@cluster-os/environments/node";
-import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
-import { execa } from "execa";
-import type { z } from "zod";
+import { open, type FileHandle } from "node:fs/promises";
+import { runProgram } from "@cluster-os/host";
+import { ignoreMissing, writeFileIfChanged } from "@cluster-os/std/drivers";
 
 export const READABLE = { mode: 0o644 };
 const CHUNK_BYTES = 1 << 20;
@@ -12,27 +10,13 @@ export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return codes.includes((error as NodeJS.ErrnoException).code ?? "");
 }
 
-/** For `catch`: a missing file gives undefined. */
-export function ignoreMissing(error: unknown): undefined {
-  if (hasCode(error, "ENOENT")) return undefined;
-  throw error;
-}
-
-export async function readJson<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
-  return parseJson((await readFileIfExists(path))?.toString("utf8"), schema);
-}
-
 export async function writeJson(path: string, value: unknown): Promise<void> {
   await writeFileIfChanged(path, JSON.stringify(value), READABLE);
 }
 
-export async function listDirectory(path: string): Promise<readonly string[]> {
-  return (await readdir(path).catch(ignoreMissing)) ?? [];
-}
-
 /** Unlike fs.rm, rm enters no other file system, and follows no link that replaces a directory while it runs. */
 export async function removeTrees(...paths: readonly string[]): Promise<void> {
-  await execa("rm", ["--recursive", "--force", "--one-file-system", "--", ...paths]);
+  await runProgram("rm", ["--recursive", "--force", "--one-file-system", "--", ...paths]);
 }
 
 export async function flushDirectory(path: string): Promise<void> {

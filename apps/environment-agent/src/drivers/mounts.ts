@@ -1,6 +1,6 @@
 import { mkdir, readFile, rmdir } from "node:fs/promises";
-import { execa } from "execa";
-import { ignoreMissing } from "./files.ts";
+import { tryProgram } from "@cluster-os/host";
+import { ignoreMissing } from "@cluster-os/std/drivers";
 
 /** Reading the table touches none of the mounted file systems. */
 export async function readMounts(): Promise<readonly { source: string; target: string }[]> {
@@ -14,8 +14,8 @@ export async function isMounted(path: string): Promise<boolean> {
 
 export async function mount(options: readonly string[], source: string, target: string): Promise<void> {
   await mkdir(target, { recursive: true });
-  const { failed, stderr } = await execa("mount", [...options, source, target], { reject: false });
-  if (failed) throw new Error(`cannot mount ${source}: ${stderr}`);
+  const { exitCode, stderr } = await tryProgram("mount", [...options, source, target]);
+  if (exitCode !== 0) throw new Error(`cannot mount ${source}: ${stderr}`);
 }
 
 /**
@@ -30,7 +30,7 @@ export async function unmount(path: string): Promise<boolean> {
       .sort()
       .at(-1);
     if (deepest === undefined) break;
-    if ((await execa("umount", [deepest], { reject: false })).failed) return false;
+    if ((await tryProgram("umount", [deepest]).catch(() => undefined))?.exitCode !== 0) return false;
   }
   await rmdir(path).catch(ignoreMissing);
   return true;

@@ -1,6 +1,6 @@
 import { environmentPrefix } from "@cluster-os/api";
+import { listDirectory } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { listDirectory } from "./files.ts";
 
 const TIMEOUT_MS = 20_000;
 

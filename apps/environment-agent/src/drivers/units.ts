@@ -1,4 +1,5 @@
-import { execa } from "execa";
+import { systemUnits } from "@cluster-os/host";
+import { describeError } from "@cluster-os/std";
 
 const BUILDER_UNIT = "cluster-os-environment-builder.service";
 
@@ -11,20 +12,18 @@ export interface Units {
 }
 
 export const systemdUnits: Units = {
-  async start(command) {
-    await execa("systemctl", ["start", "--no-block", `cluster-os-environment-${command}.service`]);
-  },
+  start: (command) =>
+    systemUnits.command("start", `cluster-os-environment-${command}.service`, { wait: false }),
   async runBuilder() {
-    const started = await execa("systemctl", ["start", BUILDER_UNIT], { reject: false });
-    if (!started.failed) return "success";
-    const { stdout } = await execa("systemctl", ["show", "--property=Result", "--value", BUILDER_UNIT], {
-      reject: false,
-    });
-    // A mistake in a user's file must not leave the node with a failed unit.
-    await execa("systemctl", ["reset-failed", BUILDER_UNIT], { reject: false });
-    return stdout === "success" ? started.stderr : stdout;
+    try {
+      await systemUnits.command("start", BUILDER_UNIT);
+      return "success";
+    } catch (error) {
+      const shown = await systemUnits.properties(BUILDER_UNIT, ["Result"]).catch(() => undefined);
+      // A mistake in a user's file must not leave the node with a failed unit.
+      await systemUnits.command("reset-failed", BUILDER_UNIT).catch(() => undefined);
+      return shown && shown.Result !== "success" ? shown.Result : describeError(error);
+    }
   },
-  async stopBuilder() {
-    await execa("systemctl", ["stop", BUILDER_UNIT]);
-  },
+  stopBuilder: () => systemUnits.command("stop", BUILDER_UNIT),
 };

@@ -2,8 +2,8 @@ import { mkdir, readlink, rename, rm, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { ENVIRONMENTS_ROOT } from "@cluster-os/api";
 import { CATALOG_DIRECTORIES, type CatalogEntry } from "@cluster-os/environments/node";
-import { writeFileIfChanged } from "@cluster-os/std/drivers";
-import { listDirectory, READABLE } from "../drivers/files.ts";
+import { listDirectory, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { READABLE } from "../drivers/files.ts";
 
 /** Makes the catalog's directories hold exactly these entries. */
 export async function applyCatalog(entries: readonly CatalogEntry[]): Promise<void> {

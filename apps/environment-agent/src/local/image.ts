@@ -9,16 +9,9 @@ import {
   ENVIRONMENTS_RUN_DIRECTORY,
   ENVIRONMENTS_STATE_DIRECTORY,
 } from "@cluster-os/api";
+import { ignoreMissing, listDirectory, readJsonIfValid } from "@cluster-os/std/drivers";
 import { z } from "zod";
-import {
-  digestOf,
-  hasCode,
-  ignoreMissing,
-  listDirectory,
-  readJson,
-  removeTrees,
-  writeJson,
-} from "../drivers/files.ts";
+import { digestOf, hasCode, removeTrees, writeJson } from "../drivers/files.ts";
 import { isMounted, mount, unmount } from "../drivers/mounts.ts";
 import { removeVolume } from "./volume.ts";
 
@@ -45,13 +38,13 @@ export async function localIds(): Promise<readonly string[]> {
  */
 export async function verifyLocal(id: string): Promise<EnvironmentManifest | undefined> {
   try {
-    const manifest = await readJson(
+    const manifest = await readJsonIfValid(
       `${localDirectory(id)}/${ENVIRONMENT_FILES.manifest}`,
       EnvironmentManifest,
     );
     if (manifest?.id !== id) return undefined;
     const fingerprint = await fingerprintOf(imagePath(id));
-    const last = await readJson(verifiedPath(id), Verified);
+    const last = await readJsonIfValid(verifiedPath(id), Verified);
     if (
       last?.digest === manifest.digest &&
       last.fingerprint === fingerprint &&
@@ -82,7 +75,7 @@ export async function mountLocal(id: string): Promise<boolean> {
   const prefix = environmentPrefix(id);
   const inode = String((await stat(imagePath(id), { bigint: true })).ino);
   if (await isMounted(prefix)) {
-    if ((await readJson(mountedPath(id), z.string())) === inode) return false;
+    if ((await readJsonIfValid(mountedPath(id), z.string())) === inode) return false;
     // If the mount of a damaged copy is busy, the new one covers it. Running programs then open intact files.
     await removeVolume(id);
     await unmount(prefix);

@@ -25,8 +25,8 @@ import {
   CATALOG_DIRECTORIES,
   LATEST_DESIRED_PATH,
 } from "@cluster-os/environments/node";
-import { writeFileAtomic } from "@cluster-os/std/drivers";
-import { ignoreMissing, listDirectory, READABLE } from "../drivers/files.ts";
+import { ignoreMissing, listDirectory, writeFileAtomic } from "@cluster-os/std/drivers";
+import { READABLE } from "../drivers/files.ts";
 import { STORE_RECORD_PATH } from "../state.ts";
 import { IMAGES_DIRECTORY } from "./image.ts";
 import { volumeMounts } from "./volume.ts";

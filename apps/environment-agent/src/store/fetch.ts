@@ -1,14 +1,8 @@
 import { mkdir, open, rename, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { ENVIRONMENT_FILES, type EnvironmentImage } from "@cluster-os/api";
-import {
-  copyWithDigest,
-  flushDirectory,
-  hasCode,
-  ignoreMissing,
-  removeTrees,
-  writeJson,
-} from "../drivers/files.ts";
+import { ignoreMissing } from "@cluster-os/std/drivers";
+import { copyWithDigest, flushDirectory, hasCode, removeTrees, writeJson } from "../drivers/files.ts";
 import { fingerprintOf, IMAGES_DIRECTORY, localDirectory, recordVerified } from "../local/image.ts";
 import { readStoredManifest, requireStore, storedPath } from "./store.ts";
 

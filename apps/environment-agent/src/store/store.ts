@@ -12,7 +12,8 @@ import {
   type EnvironmentRemoval,
 } from "@cluster-os/api";
 import { imageArchitecture } from "@cluster-os/environments/node";
-import { digestOf, ignoreMissing, listDirectory, readJson, removeTrees } from "../drivers/files.ts";
+import { ignoreMissing, listDirectory, readJsonIfValid } from "@cluster-os/std/drivers";
+import { digestOf, removeTrees } from "../drivers/files.ts";
 import { readMounts } from "../drivers/mounts.ts";
 
 /** The locks that the attempts of one build share. A finished version has its own copy. */
@@ -44,7 +45,10 @@ export function draftPath(): string {
 }
 
 export async function readStoredManifest(id: string): Promise<EnvironmentManifest | undefined> {
-  const manifest = await readJson(join(storedPath(id), ENVIRONMENT_FILES.manifest), EnvironmentManifest);
+  const manifest = await readJsonIfValid(
+    join(storedPath(id), ENVIRONMENT_FILES.manifest),
+    EnvironmentManifest,
+  );
   return manifest?.id === id && manifest.platform === CONDA_PLATFORMS[imageArchitecture()]
     ? manifest
     : undefined;

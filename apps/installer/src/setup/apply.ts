@@ -3,10 +3,15 @@ import { mkdir, realpath, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { CONFIG_FILE_PATH, type ClusterConfigFile, type ConfigWifi } from "@cluster-os/config";
 import { describeError } from "@cluster-os/std";
-import { readFileIfExists, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
+import {
+  listDirectory,
+  readFileIfExists,
+  writeFileAtomic,
+  writeFileIfChanged,
+} from "@cluster-os/std/drivers";
 import { withConfiguredKeys } from "./authorized-keys.ts";
 import { parseInstalledConfig } from "./config.ts";
-import { listDirectory, STATE_DIRECTORY, type SetupHost } from "./host.ts";
+import { STATE_DIRECTORY, type SetupHost } from "./host.ts";
 import { renderIwdMain, renderIwdNetwork } from "./iwd.ts";
 import { applyNetwork } from "./network.ts";
 import type { ApplyMode } from "./trial.ts";

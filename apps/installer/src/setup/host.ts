@@ -1,5 +1,3 @@
-import { readdir } from "node:fs/promises";
-
 /** The directory for the state of cluster-os-setup, below the root. */
 export const STATE_DIRECTORY = "var/lib/cluster-os-image";
 
@@ -18,14 +16,4 @@ export interface SetupHost {
   /** Stops that service, and waits until it has exited. */
   readonly stopTrial: () => Promise<unknown>;
   readonly log: (message: string) => void;
-}
-
-/** A missing directory counts as empty. */
-export async function listDirectory(directory: string): Promise<string[]> {
-  try {
-    return await readdir(directory);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
-    throw error;
-  }
 }

@@ -5,8 +5,13 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { UNDONE_NETWORK_PATH, type ClusterConfigFile } from "@cluster-os/config";
 import type { Timeouts } from "@cluster-os/std";
-import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
-import { listDirectory, STATE_DIRECTORY, type SetupHost } from "./host.ts";
+import {
+  listDirectory,
+  readFileIfExists,
+  readJsonIfValid,
+  writeFileIfChanged,
+} from "@cluster-os/std/drivers";
+import { STATE_DIRECTORY, type SetupHost } from "./host.ts";
 import { NETWORK_FILE_PREFIX, renderNetworkFiles, VLAN_NAME } from "./networkd.ts";
 import {
   activeSettings,
@@ -83,12 +88,7 @@ async function plan(
 
 /** An unreadable state counts as missing, so that the config file can still be applied. */
 async function readState({ root }: SetupHost): Promise<NetworkState | undefined> {
-  const bytes = await readFileIfExists(join(root, STATE_FILE));
-  try {
-    return bytes && NetworkState.parse(JSON.parse(bytes.toString("utf8")));
-  } catch {
-    return undefined;
-  }
+  return readJsonIfValid(join(root, STATE_FILE), NetworkState);
 }
 
 async function writeState({ root }: SetupHost, state: NetworkState): Promise<void> {

@@ -2,7 +2,7 @@
 import { networkInterfaces } from "node:os";
 import type { MeshStatus } from "@cluster-os/api";
 import { LocalApiClient } from "@cluster-os/api/drivers";
-import { execa } from "execa";
+import { runProgram, tryProgram } from "@cluster-os/host";
 import { z } from "zod";
 
 /** Each address costs one process. */
@@ -54,9 +54,9 @@ async function peers(): Promise<MeshStatus["peers"]> {
 /** Sends a request each second until one gets a reply. The kernel renews a stale ARP entry after five seconds. */
 async function ping(address: string): Promise<boolean> {
   const args = ["-n", "-c", "1", "-w", "7", "--", address];
-  return (await execa("ping", args, { reject: false, stdio: "ignore" })).exitCode === 0;
+  return (await tryProgram("ping", args).catch(() => undefined))?.exitCode === 0;
 }
 
 async function ip(...args: readonly string[]): Promise<unknown> {
-  return JSON.parse((await execa("ip", ["-json", ...args])).stdout || "[]");
+  return JSON.parse((await runProgram("ip", ["-json", ...args])) || "[]");
 }

@@ -1,8 +1,8 @@
 import type { AddedDiskStatus } from "@cluster-os/api";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import { describeError } from "@cluster-os/std";
+import { pathExists } from "@cluster-os/std/drivers";
 import type { CephLayout, StorageRoots } from "@cluster-os/storage";
-import { exists } from "../drivers/files.ts";
 import { DiskOsd } from "./disk-osd.ts";
 import { diskFile, diskLayout, listDiskUuids, readAddedDisk } from "./disk-store.ts";
 import type { CephNode } from "./node.ts";
@@ -65,7 +65,9 @@ export async function reportDisks(
       remove,
     } = (await readAddedDisk(roots, uuid).catch(() => undefined)) ?? {};
     const record = layout && (await readOsdRecord(diskLayout(layout, uuid)).catch(() => undefined));
-    const state = (await exists(diskFile(roots, uuid, "failed"))) ? "Failed" : (states[uuid] ?? "Stopped");
+    const state = (await pathExists(diskFile(roots, uuid, "failed")))
+      ? "Failed"
+      : (states[uuid] ?? "Stopped");
     disks.push({ uuid, name, bytes, ...(record && { id: record.id }), state: remove ? "Removing" : state });
   }
   return disks;

@@ -1,4 +1,4 @@
-import { writeFileIfChanged } from "@cluster-os/std/drivers";
+import { readTextIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import {
   clientEntity,
   clustersDirectory,
@@ -8,7 +8,7 @@ import {
   snapshotEntity,
   type CephDaemon,
 } from "@cluster-os/storage";
-import { makeDirectory, readText } from "../drivers/files.ts";
+import { makeDirectory } from "../drivers/files.ts";
 import { controlUnit, unitOf } from "./daemon.ts";
 import { diskUnit, listDiskUuids } from "./disk-store.ts";
 import { runLocal, type CephNode } from "./node.ts";
@@ -27,7 +27,7 @@ export async function prepareNode(node: CephNode): Promise<void> {
 
   const path = `${roots.state}/node.env`;
   const environment = `FSID=${fsid}\nADDRESS=${self.address}\nMONITOR_ID=${self.name}\nDAEMON_ID=${daemonName(self.name)}\n`;
-  const before = await readText(path);
+  const before = await readTextIfExists(path);
   if (before !== undefined && before !== environment) {
     const units = [...(await listDiskUuids(roots)).map(diskUnit), ...DAEMONS.map(unitOf)];
     for (const unit of units) await controlUnit(node, "stop", unit);

@@ -1,8 +1,8 @@
 /** Erases the data of earlier Ceph clusters that a merge or `cluster-os storage erase-old` has marked. */
 import { readdir, rm, stat } from "node:fs/promises";
 import { STORAGE_DISCARD_MARKER } from "@cluster-os/api";
+import { pathExists } from "@cluster-os/std/drivers";
 import { cephLayout, clustersDirectory } from "@cluster-os/storage";
-import { exists } from "../drivers/files.ts";
 import { diskLayout, eraseDiskOsd, listDiskUuids, readAddedDisk } from "./disk-store.ts";
 import type { CephNode } from "./node.ts";
 import { readOsdRecord } from "./osd-store.ts";
@@ -16,7 +16,7 @@ export async function discardMarked(node: CephNode, isMounted: boolean): Promise
   const { roots, clock, timeouts } = node;
   for (const entry of await readdir(clustersDirectory(roots), { withFileTypes: true })) {
     const marker = `${cephLayout(roots, entry.name).cluster}/${STORAGE_DISCARD_MARKER}`;
-    if (!entry.isDirectory() || !(await exists(marker))) continue;
+    if (!entry.isDirectory() || !(await pathExists(marker))) continue;
     const ageMs = Math.abs(clock.wallTime() - (await stat(marker)).mtimeMs);
     if (entry.name !== node.desired().fsid) await eraseCluster(node, entry.name);
     else if (isMounted && ageMs > timeouts.ms(ADOPTED_MS)) await rm(marker);
@@ -27,14 +27,14 @@ export async function discardMarked(node: CephNode, isMounted: boolean): Promise
 async function eraseCluster({ host, roots, layout: current, logger }: CephNode, fsid: string): Promise<void> {
   const layout = cephLayout(roots, fsid);
   const record = await readOsdRecord(layout);
-  if (record?.partition !== undefined && (await exists(record.partition))) {
+  if (record?.partition !== undefined && (await pathExists(record.partition))) {
     const isReused = (await readOsdRecord(current))?.partition === record.partition;
     if (!isReused) await eraseOsdPartition({ path: record.partition, bytes: record.bytes }, record.uuid);
   }
   for (const uuid of await listDiskUuids(roots)) {
     const disk = await readAddedDisk(roots, uuid);
-    const isOld = await exists(diskLayout(layout, uuid).cluster);
-    const isReused = await exists(diskLayout(current, uuid).cluster);
+    const isOld = await pathExists(diskLayout(layout, uuid).cluster);
+    const isReused = await pathExists(diskLayout(current, uuid).cluster);
     if (disk && isOld && !isReused) await eraseDiskOsd(host, layout, disk);
   }
   for (const name of await readdir(layout.cluster))

@@ -2,9 +2,9 @@ import { readlink, rm, symlink } from "node:fs/promises";
 import type { AddedDisk } from "@cluster-os/api";
 import { isClaimedDisk, resetDisk } from "@cluster-os/disks";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
-import { writeFileIfChanged } from "@cluster-os/std/drivers";
+import { pathExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { isPurged, OsdStatus, type CephLayout, type OsdRecord } from "@cluster-os/storage";
-import { exists, makeDirectory } from "../drivers/files.ts";
+import { makeDirectory } from "../drivers/files.ts";
 import { Daemon } from "./daemon.ts";
 import { diskFile, diskLayout, diskUnit, eraseDiskOsd, findDisk } from "./disk-store.ts";
 import { healthyPauseMs, IDLE_MS, type CephNode } from "./node.ts";
@@ -52,7 +52,7 @@ export class DiskOsd {
       });
     }
     if (disk.remove) return this.#release(disk);
-    return (await exists(this.#failedMarker)) ? RESYNC_MS : this.#create(disk);
+    return (await pathExists(this.#failedMarker)) ? RESYNC_MS : this.#create(disk);
   }
 
   async #create(disk: AddedDisk): Promise<number> {

@@ -2,8 +2,9 @@
 import { readdir, rm } from "node:fs/promises";
 import { ADDED_DISKS_DIRECTORY, AddedDisk } from "@cluster-os/api";
 import { resetDisk, storageDiskUuid } from "@cluster-os/disks";
+import { pathExists } from "@cluster-os/std/drivers";
 import type { CephLayout, StorageRoots } from "@cluster-os/storage";
-import { exists, readJson } from "../drivers/files.ts";
+import { readJson } from "../drivers/files.ts";
 import type { Host } from "../host.ts";
 
 export function disksDirectory(roots: StorageRoots): string {
@@ -26,7 +27,7 @@ export function diskLayout(layout: CephLayout, uuid: string): CephLayout {
 }
 
 export async function listDiskUuids(roots: StorageRoots): Promise<string[]> {
-  const names = (await exists(disksDirectory(roots))) ? await readdir(disksDirectory(roots)) : [];
+  const names = (await pathExists(disksDirectory(roots))) ? await readdir(disksDirectory(roots)) : [];
   return names.flatMap((name) => /^([0-9a-f-]{36})\.json$/.exec(name)?.[1] ?? []).sort();
 }
 

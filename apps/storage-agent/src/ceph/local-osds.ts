@@ -1,7 +1,7 @@
 import { glob } from "node:fs/promises";
 import { dirname } from "node:path";
+import { readTextIfExists } from "@cluster-os/std/drivers";
 import type { CephLayout } from "@cluster-os/storage";
-import { readText } from "../drivers/files.ts";
 
 export interface LocalOsd {
   readonly directory: string;
@@ -14,8 +14,8 @@ export async function listLocalOsds(layout: CephLayout): Promise<LocalOsd[]> {
   const osds: LocalOsd[] = [];
   for await (const path of glob(`${layout.cluster}/**/whoami`)) {
     const directory = dirname(path);
-    const uuid = (await readText(`${directory}/fsid`))?.trim();
-    if (uuid !== undefined) osds.push({ directory, uuid, id: Number(await readText(path)) });
+    const uuid = (await readTextIfExists(`${directory}/fsid`))?.trim();
+    if (uuid !== undefined) osds.push({ directory, uuid, id: Number(await readTextIfExists(path)) });
   }
   return osds;
 }

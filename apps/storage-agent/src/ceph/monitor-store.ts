@@ -1,6 +1,6 @@
 /** Creates a monitor's store and its keys, and archives the store. A store appears by one rename, so it is whole or absent. */
 import { rename, rm } from "node:fs/promises";
-import { writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { pathExists, readTextIfExists, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import {
   cephCommand,
   keyOfKeyring,
@@ -10,7 +10,7 @@ import {
   renderKeyring,
   type CephEntity,
 } from "@cluster-os/storage";
-import { exists, makeDirectory, readText } from "../drivers/files.ts";
+import { makeDirectory } from "../drivers/files.ts";
 import { clustersWithData } from "./local-data.ts";
 import { handOver, loginAs, runLocal, withCeph, type CephNode } from "./node.ts";
 import { sendOrThrow } from "./queries.ts";
@@ -23,7 +23,7 @@ export async function writeMonitorKeyring({ layout }: CephNode, key: string): Pr
 
 /** Copies the store's `mon.` key to where node-agent can hand it back to an operator that has lost it. */
 export async function publishMonitorKey(node: CephNode): Promise<void> {
-  const key = keyOfKeyring((await readText(`${node.layout.data("mon")}/keyring`)) ?? "");
+  const key = keyOfKeyring((await readTextIfExists(`${node.layout.data("mon")}/keyring`)) ?? "");
   if (key === undefined) throw new Error(`${node.layout.data("mon")}/keyring is missing or has no key`);
   await writeMonitorKeyring(node, key);
   await writeFileIfChanged(`${node.roots.state}/monitor.key`, key, SECRET);
@@ -33,7 +33,7 @@ export async function publishMonitorKey(node: CephNode): Promise<void> {
 export async function createCluster(node: CephNode): Promise<void> {
   const { fsid, node: self } = node.desired();
   const [existing] = await clustersWithData(node.roots);
-  if (existing !== undefined || (await exists(`${node.layout.data("mon")}.removed`)))
+  if (existing !== undefined || (await pathExists(`${node.layout.data("mon")}.removed`)))
     throw new Error(
       `refusing to create a Ceph cluster: this node has data of cluster ${existing ?? fsid} in ${node.roots.state}/ceph. ` +
         "If you do not need it, delete that directory",

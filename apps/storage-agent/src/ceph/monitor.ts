@@ -1,5 +1,6 @@
 import type { StorageNodeStatus } from "@cluster-os/api";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
+import { pathExists } from "@cluster-os/std/drivers";
 import {
   addressOfMonitor,
   cephCommand,
@@ -10,7 +11,6 @@ import {
   monitorHosts,
   MonStatus,
 } from "@cluster-os/storage";
-import { exists } from "../drivers/files.ts";
 import { CephConnectError, type CephLogin } from "../host.ts";
 import { Daemon } from "./daemon.ts";
 import {
@@ -70,7 +70,7 @@ export class Monitor {
 
   async reconcile(): Promise<number> {
     const { layout, host, timeouts } = this.#node;
-    if (!(await exists(layout.data("mon")))) {
+    if (!(await pathExists(layout.data("mon")))) {
       const { monitors, node: self, monitorKey } = this.#node.desired();
       this.#state = undefined;
       if (monitorKey === undefined || !monitors.some(({ name }) => name === self.name)) return RESYNC_MS;
@@ -82,7 +82,7 @@ export class Monitor {
     await this.#daemons.mon.start();
     await publishMonitorKey(this.#node);
     for (const daemon of ["mgr", "mds"] as const)
-      if (await exists(`${layout.data(daemon)}/keyring`)) await this.#daemons[daemon].start();
+      if (await pathExists(`${layout.data(daemon)}/keyring`)) await this.#daemons[daemon].start();
 
     this.#status = MonStatus.safeParse(
       await host.queryDaemon(layout.socket("mon"), "mon_status", timeouts.ms(5_000)),

@@ -1,8 +1,7 @@
 import { storageSizeText, type StorageNodeSpec } from "@cluster-os/api";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
-import { writeFileIfChanged } from "@cluster-os/std/drivers";
+import { pathExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { isPurged, MIN_OSD_BYTES, OsdDump, OsdStatus, type OsdRecord } from "@cluster-os/storage";
-import { exists } from "../drivers/files.ts";
 import { CephConnectError } from "../host.ts";
 import { readLostOsd } from "../takeover/follow.ts";
 import { Daemon } from "./daemon.ts";
@@ -53,7 +52,7 @@ export class Osd {
 
   async #create(osd: NonNullable<StorageNodeSpec["osd"]>): Promise<number> {
     const { layout, host, roots, logger } = this.#node;
-    if (await exists(layout.data("osd")))
+    if (await pathExists(layout.data("osd")))
       throw new Error(
         `${layout.data("osd")} exists without osd.json and is left as it is. If you do not need it, delete it`,
       );

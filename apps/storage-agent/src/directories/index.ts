@@ -2,7 +2,7 @@
 import { DIRECTORIES_FILE, DirectoriesSpec, type DirectoriesStatus } from "@cluster-os/api";
 import { fileChanged } from "@cluster-os/host";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
-import { describeError } from "@cluster-os/std";
+import { describeError, parseJson } from "@cluster-os/std";
 import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { StorageContext, StorageComponent } from "../context.ts";
 import { describeDirectories, planDirectories } from "./plan.ts";
@@ -95,9 +95,5 @@ export function openDirectories(
 
 function parseSpec(text: string | undefined): DirectoriesSpec | undefined {
   if (text === undefined) return NO_DIRECTORIES;
-  try {
-    return DirectoriesSpec.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return parseJson(DirectoriesSpec, text);
 }

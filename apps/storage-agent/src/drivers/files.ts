@@ -1,29 +1,15 @@
-import { chmod, lstat, mkdir } from "node:fs/promises";
-import { readFileIfExists } from "@cluster-os/std/drivers";
+import { chmod, mkdir } from "node:fs/promises";
+import { readTextIfExists } from "@cluster-os/std/drivers";
 import type { z } from "zod";
-
-export async function exists(path: string): Promise<boolean> {
-  try {
-    await lstat(path);
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
-    throw error;
-  }
-}
 
 export async function makeDirectory(path: string, mode: number): Promise<void> {
   await mkdir(path, { recursive: true, mode });
   await chmod(path, mode);
 }
 
-export async function readText(path: string): Promise<string | undefined> {
-  return (await readFileIfExists(path))?.toString("utf8");
-}
-
 /** Undefined if there is no such file. An error names the bad fields but never quotes the file, which may hold keys. */
 export async function readJson<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
-  const text = await readText(path);
+  const text = await readTextIfExists(path);
   if (text === undefined) return undefined;
   let value: unknown;
   try {

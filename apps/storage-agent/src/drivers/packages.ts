@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { readlink, stat } from "node:fs/promises";
 import { directoryChanged } from "@cluster-os/host";
+import { readTextIfExists } from "@cluster-os/std/drivers";
 import type { Packages } from "../host.ts";
-import { readText } from "./files.ts";
 
 const DPKG = "/var/lib/dpkg";
 /** Written by upgrade-node. */
@@ -15,7 +15,7 @@ export const systemPackages: Packages = {
     const { ino, mtimeMs } = await stat(`${DPKG}/status`);
     return `${ino} ${mtimeMs}`;
   },
-  isUpgrading: async () => BUSY_PHASES.includes((await readText(PHASE_FILE))?.trim() ?? ""),
+  isUpgrading: async () => BUSY_PHASES.includes((await readTextIfExists(PHASE_FILE))?.trim() ?? ""),
   hasFuseClient: () => existsSync("/usr/bin/ceph-fuse"),
   isReplaced: async (pid, program) => {
     try {

@@ -1,8 +1,8 @@
 /** Inspects the local homes and the processes that may use them. */
-import type { Stats } from "node:fs";
 import { lstat, readdir, readFile, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import type { Timeouts } from "@cluster-os/std";
+import { ignoreMissing } from "@cluster-os/std/drivers";
 import { run } from "../directories/run.ts";
 import { type Mount, topMount } from "./mount-table.ts";
 import type { HomePaths } from "./paths.ts";
@@ -35,7 +35,7 @@ export async function foreignSetup(mounts: readonly Mount[], paths: HomePaths): 
   for (const path of [paths.home, paths.shared]) {
     const type = topMount(mounts, path)?.type ?? "";
     if (NETWORK_TYPE.test(type)) return `${path} is a mount of type ${type}; mount it elsewhere`;
-    if ((await statOf(path))?.isDirectory() === false)
+    if ((await lstat(path).catch(ignoreMissing))?.isDirectory() === false)
       return `${path} is a link or a file; replace it with a directory or a bind mount`;
   }
   return undefined;
@@ -54,13 +54,14 @@ export async function findFilesToCopy(
   const found: string[] = [];
   for (const { name } of accounts) {
     const home = join(base, "home", name);
-    if (!(await statOf(home))?.isDirectory()) continue;
+    if (!(await lstat(home).catch(ignoreMissing))?.isDirectory()) continue;
     const args = ["--recursive", "--brief", "--no-dereference", skeleton, home];
     if ((await run("diff", args, { timeouts, allowedCodes: [1, 2] })).exitCode !== 0)
       found.push(`home/${name}`);
   }
   const shared = join(base, "shared");
-  if ((await statOf(shared)) !== undefined && (await readdir(shared)).length > 0) found.push("shared");
+  if ((await lstat(shared).catch(ignoreMissing)) !== undefined && (await readdir(shared)).length > 0)
+    found.push("shared");
   return found;
 }
 
@@ -94,13 +95,4 @@ async function isUserManager(pid: string, status: string): Promise<boolean> {
 /** With cgroup v2, a permanent `slurmstepd infinity` keeps SLURM's systemd scope alive. */
 async function isScopeHolder(pid: string): Promise<boolean> {
   return (await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "")).endsWith("\0infinity\0");
-}
-
-async function statOf(path: string): Promise<Stats | undefined> {
-  try {
-    return await lstat(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw error;
-  }
 }

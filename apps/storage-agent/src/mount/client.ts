@@ -2,7 +2,13 @@ import { randomUUID } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { CEPH_FILESYSTEM_NAME, STORAGE_FLUSH_PROGRAM } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
-import { delay, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
+import {
+  delay,
+  pathExists,
+  readTextIfExists,
+  writeFileAtomic,
+  writeFileIfChanged,
+} from "@cluster-os/std/drivers";
 import {
   keyOfKeyring,
   MONITOR_PORT,
@@ -13,7 +19,7 @@ import {
 import { z } from "zod";
 import { controlUnit } from "../ceph/daemon.ts";
 import type { CephNode } from "../ceph/node.ts";
-import { exists, readJson, readText } from "../drivers/files.ts";
+import { readJson } from "../drivers/files.ts";
 
 export type ClientKind = "kernel" | "fuse";
 
@@ -100,7 +106,8 @@ export class CephMount {
     // A ceph-fuse of an earlier attempt could still mount.
     await controlUnit(this.#node, "stop", this.#unit);
     if ((await this.attachment()) !== undefined) return;
-    if (!(await exists(this.#target.path))) await mkdir(this.#target.path, { recursive: true, mode: 0o555 });
+    if (!(await pathExists(this.#target.path)))
+      await mkdir(this.#target.path, { recursive: true, mode: 0o555 });
     const record = { id: randomUUID(), fsid: this.#node.desired().fsid };
     await writeFileAtomic(this.#recordPath, JSON.stringify(record), { mode: 0o644 });
     this.#probe = undefined;
@@ -137,7 +144,7 @@ export class CephMount {
     const { host, layout, timeouts } = this.#node;
     const { path, entity } = this.#target;
     const secretFile = `${layout.keys}/${entity}.secret`;
-    const key = keyOfKeyring((await readText(layout.keyring(entity))) ?? "");
+    const key = keyOfKeyring((await readTextIfExists(layout.keyring(entity))) ?? "");
     if (key === undefined) throw new Error(`${layout.keyring(entity)} is missing or has no key`);
     await writeFileIfChanged(secretFile, key, { mode: 0o600 });
     const seconds = timeouts.seconds(MOUNT_TIMEOUT_S);

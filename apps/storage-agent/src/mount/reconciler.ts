@@ -1,6 +1,6 @@
 import type { StorageNodeStatus } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
-import { writeFileIfChanged } from "@cluster-os/std/drivers";
+import { pathExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import {
   CephStatus,
   FsDump,
@@ -14,7 +14,6 @@ import {
 } from "@cluster-os/storage";
 import { BUSY_MS, clientLogin, healthyPauseMs, IDLE_MS, type CephNode } from "../ceph/node.ts";
 import { query } from "../ceph/queries.ts";
-import { exists } from "../drivers/files.ts";
 import { CephConnectError, type CephConnection } from "../host.ts";
 import { CephMount, hasKernelClient, type Attachment, type ClientKind, type MountTarget } from "./client.ts";
 
@@ -112,7 +111,7 @@ export class MountReconciler {
 
   async #attach(): Promise<number> {
     const { clock, logger, timeouts } = this.#node;
-    const wasEverMounted = await exists(this.#marker);
+    const wasEverMounted = await pathExists(this.#marker);
     const report = (message: string): void => {
       this.#status = { state: stateWhileUnmounted(wasEverMounted, this.#failures), message };
     };

@@ -1,6 +1,6 @@
 /** `cluster-os recover --storage` on this node. It shows the plan, leaves a request for the agent, and follows the progress. */
 import { STORAGE_TAKEOVER_ANNOTATION, StorageNodeStatus } from "@cluster-os/api";
-import { delay } from "@cluster-os/std/drivers";
+import { delay, pathExists } from "@cluster-os/std/drivers";
 import {
   CephStatus,
   FsDump,
@@ -15,7 +15,7 @@ import { controlUnit } from "../ceph/daemon.ts";
 import { BUSY_MS, clientLogin, withCeph, type CephNode } from "../ceph/node.ts";
 import { readOsdRecord, writeOsdRecord } from "../ceph/osd-store.ts";
 import { query } from "../ceph/queries.ts";
-import { exists, readJson } from "../drivers/files.ts";
+import { readJson } from "../drivers/files.ts";
 import { CephConnectError } from "../host.ts";
 import { readLostOsd } from "./follow.ts";
 import { isPending, readRequest, writeRequest } from "./prepare.ts";
@@ -97,7 +97,7 @@ async function queryService(node: CephNode): Promise<"available" | "unavailable"
 
 async function readMonitorMap(node: CephNode): Promise<readonly string[] | undefined> {
   const { layout, host, timeouts } = node;
-  if (!(await exists(layout.data("mon")))) return undefined;
+  if (!(await pathExists(layout.data("mon")))) return undefined;
   const status = MonStatus.safeParse(
     await host.queryDaemon(layout.socket("mon"), "mon_status", timeouts.ms(5_000)),
   ).data;

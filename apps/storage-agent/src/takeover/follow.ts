@@ -1,11 +1,10 @@
 /** What every node does when its desired state names a new recovery: the survivor at once, and lost nodes when they return. */
 import { rename } from "node:fs/promises";
-import { writeFileAtomic } from "@cluster-os/std/drivers";
+import { pathExists, readTextIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
 import type { OsdRecord } from "@cluster-os/storage";
 import { archiveStore } from "../ceph/monitor-store.ts";
 import { runLocal, type CephNode } from "../ceph/node.ts";
 import { readOsdRecord } from "../ceph/osd-store.ts";
-import { exists, readText } from "../drivers/files.ts";
 import { mountedMarker } from "../mount/reconciler.ts";
 import { draftPath } from "./prepare.ts";
 
@@ -20,15 +19,15 @@ export async function followTakeover(node: CephNode, actions: TakeoverActions): 
   const { takeover } = node.desired();
   if (takeover === undefined) return;
   const marker = `${layout.cluster}/takeover`;
-  if (Number((await readText(marker)) ?? 0) < takeover.id) {
+  if (Number((await readTextIfExists(marker)) ?? 0) < takeover.id) {
     await actions.stopMonitor();
-    if (await exists(layout.data("mon"))) await archiveStore(node, `before-recovery-${takeover.id}`);
+    if (await pathExists(layout.data("mon"))) await archiveStore(node, `before-recovery-${takeover.id}`);
     const isCutOff = takeover.isRebuilt || (await readLostOsd(node)) !== undefined;
-    if (isCutOff && (await exists(mountedMarker(layout.cluster, "shared")))) await actions.abortMounts();
+    if (isCutOff && (await pathExists(mountedMarker(layout.cluster, "shared")))) await actions.abortMounts();
     await writeFileAtomic(marker, String(takeover.id), { mode: 0o600 });
   }
   const draft = draftPath(node, takeover.id);
-  if (!(await exists(draft))) return;
+  if (!(await pathExists(draft))) return;
   await rename(draft, layout.data("mon"));
   await runLocal(node, "sync", layout.cluster);
 }

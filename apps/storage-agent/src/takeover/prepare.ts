@@ -5,7 +5,7 @@
 import { rm, stat } from "node:fs/promises";
 import type { StorageNodeSpec } from "@cluster-os/api";
 import { describeError, type Rng } from "@cluster-os/std";
-import { writeFileAtomic } from "@cluster-os/std/drivers";
+import { readTextIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
 import {
   countUncovered,
   mappingArguments,
@@ -18,7 +18,7 @@ import { z } from "zod";
 import { controlUnit, unitOf } from "../ceph/daemon.ts";
 import { listLocalOsds, type LocalOsd } from "../ceph/local-osds.ts";
 import { handOver, runLocal, type CephNode } from "../ceph/node.ts";
-import { makeDirectory, readJson, readText } from "../drivers/files.ts";
+import { makeDirectory, readJson } from "../drivers/files.ts";
 import { draftFromMonitor, draftFromOsds, type Draft } from "./draft.ts";
 
 const PRIVATE = { mode: 0o600 };
@@ -85,7 +85,7 @@ async function build(
   const local = await presentOsds(node);
   const monitorKey = isRebuilt
     ? (desired.monitorKey ?? generateCephKey(rng))
-    : keyOfKeyring((await readText(`${node.layout.data("mon")}/keyring`)) ?? "");
+    : keyOfKeyring((await readTextIfExists(`${node.layout.data("mon")}/keyring`)) ?? "");
   if (monitorKey === undefined)
     throw new Error(`${node.layout.data("mon")}/keyring is missing or has no key`);
   await (isRebuilt ? draftFromOsds(node, draft, local, monitorKey) : draftFromMonitor(node, draft));

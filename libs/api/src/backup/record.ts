@@ -1,3 +1,4 @@
+import { parseJson } from "@cluster-os/std";
 import { z } from "zod";
 
 export const BACKUP_REASONS = [
@@ -53,11 +54,7 @@ export const BACKUP_RECORD_ENTRY = "record.json";
 
 /** Undefined if the ConfigMap's entry is absent or unreadable. */
 export function parseBackupRecord(text: string | undefined): BackupRecord | undefined {
-  try {
-    return BackupRecord.parse(JSON.parse(text ?? ""));
-  } catch {
-    return undefined;
-  }
+  return parseJson(BackupRecord, text);
 }
 
 /** Returns the record if it describes this target, or else an empty one with the same lock. */

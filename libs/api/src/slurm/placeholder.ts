@@ -1,4 +1,5 @@
 /** The placeholder pod, which requests SLURM's and the host's part of a node so that the scheduler does not give it to pods (ADR 63). */
+import { parseJson } from "@cluster-os/std";
 import { z } from "zod";
 import { MANAGED_BY, NAMESPACE } from "../objects/names.ts";
 import { parseQuantity } from "../objects/quantity.ts";
@@ -134,9 +135,5 @@ export function readPlaceholder(pod: unknown): Placeholder | undefined {
 }
 
 function parseLedger(text: string): Ledger | undefined {
-  try {
-    return Ledger.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return parseJson(Ledger, text);
 }

@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { chmod, chown, cp, mkdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { ignoreMissing } from "@cluster-os/std/drivers";
 import type { Entry, Hash } from "../entry.ts";
 import type { Manifest } from "../manifest.ts";
 import { showPosition } from "../position.ts";
@@ -74,7 +75,7 @@ export async function restoreDirectory(options: RestoreOptions): Promise<void> {
     if (entry.kind === "folder") chmodSync(inStaging(entry), entry.mode);
   await finishRoot(directory, staging, owner);
   await rm(replaced, { recursive: true, force: true });
-  if (await exists(directory)) await moveAway(directory, replaced);
+  if (await stat(directory).catch(ignoreMissing)) await moveAway(directory, replaced);
   await rename(staging, directory);
   await flush([dirname(directory)]);
 }
@@ -159,19 +160,9 @@ async function fill(
 
 /** Gives the new root the mode of the directory that it replaces, and also its owner unless `owner` is set. */
 async function finishRoot(directory: string, staging: string, owner: Owner | undefined): Promise<void> {
-  const old = (await exists(directory)) ? await stat(directory) : undefined;
+  const old = await stat(directory).catch(ignoreMissing);
   const { uid, gid } = owner ?? old ?? {};
   if (uid !== undefined && gid !== undefined) await chown(staging, uid, gid);
   await chmod(staging, old ? old.mode & 0o7777 : 0o700);
   await flush([staging]);
-}
-
-async function exists(path: string): Promise<boolean> {
-  try {
-    await stat(path);
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
-    throw error;
-  }
 }

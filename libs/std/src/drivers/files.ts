@@ -1,6 +1,7 @@
 import { constants } from "node:fs";
-import { mkdir, open, readFile, rename, rm, type FileHandle } from "node:fs/promises";
+import { lstat, mkdir, open, readdir, readFile, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
+import { parseJson } from "../json.ts";
 
 export interface WriteOptions {
   /** Permission bits of the file, for example 0o600. */
@@ -69,12 +70,34 @@ export async function writeFileIfChanged(
   return true;
 }
 
+/** For `catch`: a missing file gives undefined, and other errors are thrown again. */
+export function ignoreMissing(error: unknown): undefined {
+  if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+}
+
 /** Returns the file's content, or undefined if it does not exist. */
-export async function readFileIfExists(path: string): Promise<Buffer | undefined> {
-  try {
-    return await readFile(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw error;
-  }
+export function readFileIfExists(path: string): Promise<Buffer | undefined> {
+  return readFile(path).catch(ignoreMissing);
+}
+
+export function readTextIfExists(path: string): Promise<string | undefined> {
+  return readFile(path, "utf8").catch(ignoreMissing);
+}
+
+/** Undefined if the file is missing, is not JSON or does not match the schema. */
+export async function readJsonIfValid<T>(
+  path: string,
+  schema: { parse(value: unknown): T },
+): Promise<T | undefined> {
+  return parseJson(schema, await readTextIfExists(path));
+}
+
+/** A dangling link exists, too. */
+export async function pathExists(path: string): Promise<boolean> {
+  return (await lstat(path).catch(ignoreMissing)) !== undefined;
+}
+
+/** A missing directory counts as empty. */
+export async function listDirectory(path: string): Promise<string[]> {
+  return (await readdir(path).catch(ignoreMissing)) ?? [];
 }

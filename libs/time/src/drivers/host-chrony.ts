@@ -2,7 +2,7 @@ import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
 import { Timeouts } from "@cluster-os/std";
-import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { readTextIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { timeServersOfLease } from "../lease.ts";
 import type { TimeAction, TimeObserved } from "../plan.ts";
 import { canSetClock } from "./can-set-clock.ts";
@@ -29,16 +29,16 @@ export class HostChrony {
   /** Returns chrony's current state. Only reads files, so it is cheap to poll. */
   async observe(): Promise<TimeObserved> {
     return {
-      config: await readText(CONFIG),
-      sources: await readText(SOURCES),
-      isRunning: await isAlive(await readText(PID_FILE)),
+      config: await readTextIfExists(CONFIG),
+      sources: await readTextIfExists(SOURCES),
+      isRunning: await isAlive(await readTextIfExists(PID_FILE)),
     };
   }
 
   /** Time servers that DHCP offered to systemd-networkd. For other DHCP clients, Debian's hooks write chrony's files directly. */
   async offered(): Promise<readonly string[]> {
     const leases = await readdir(LEASES).catch(() => []);
-    const texts = await Promise.all(leases.map((name) => readText(join(LEASES, name))));
+    const texts = await Promise.all(leases.map((name) => readTextIfExists(join(LEASES, name))));
     return texts.flatMap((text) => timeServersOfLease(text ?? ""));
   }
 
@@ -54,7 +54,7 @@ export class HostChrony {
 
   /** Returns whether this server has verified that following the pool does not step the cluster's time back too far. */
   async isPoolTrusted(): Promise<boolean> {
-    return (await readText(POOL_TRUSTED)) !== undefined;
+    return (await readTextIfExists(POOL_TRUSTED)) !== undefined;
   }
 
   async setPoolTrusted(isTrusted: boolean): Promise<void> {
@@ -87,12 +87,8 @@ export class HostChrony {
   }
 }
 
-async function readText(path: string): Promise<string | undefined> {
-  return (await readFileIfExists(path))?.toString("utf8");
-}
-
 async function isAlive(pidText: string | undefined): Promise<boolean> {
   const pid = pidText?.trim() ?? "";
   if (!/^[0-9]+$/.test(pid)) return false;
-  return (await readText(`/proc/${pid}/comm`))?.trim() === "chronyd";
+  return (await readTextIfExists(`/proc/${pid}/comm`))?.trim() === "chronyd";
 }

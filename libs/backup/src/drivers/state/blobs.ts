@@ -8,8 +8,8 @@ import {
   variantsOf,
   type ImportedImage,
 } from "@cluster-os/api";
+import { runProgram } from "@cluster-os/host";
 import { describeError } from "@cluster-os/std";
-import { execa } from "execa";
 
 const BLOB_STORES: readonly string[] = [
   ...["/var/lib/containerd", "/var/lib/rancher/k3s/agent/containerd"].map((root) =>
@@ -52,8 +52,8 @@ async function addBlob(name: string, directory: string, stores: readonly string[
   const source = stores.map((store) => join(store, name)).find((one) => existsSync(one));
   if (source === undefined) throw new Error("this node has not received it");
   await link(source, path).catch(async () => {
-    await execa("cp", ["--preserve=timestamps", source, `${path}.new`]);
-    await execa("sync", [`${path}.new`]);
+    await runProgram("cp", ["--preserve=timestamps", source, `${path}.new`]);
+    await runProgram("sync", [`${path}.new`]);
     await rename(`${path}.new`, path);
   });
   return path;

@@ -1,11 +1,11 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
+import { tryProgram } from "@cluster-os/host";
 import type { AnyObject, KubeClient, Resource } from "@cluster-os/kube";
 import { isOutage, KubeError } from "@cluster-os/kube/error";
 import { apiVersionOf } from "@cluster-os/kube/resource";
 import { describeError } from "@cluster-os/std";
 import { delay, writeFileAtomic } from "@cluster-os/std/drivers";
-import { execa } from "execa";
 import { exportBlobs } from "./blobs.ts";
 import { BLOBS_DIRECTORY, imagesOf, kindOf, STATE_FILE, type ClusterState } from "../../state/format.ts";
 import { belongsInBackup, TRANSIENT_KINDS } from "../../state/select.ts";
@@ -108,7 +108,9 @@ async function repeatInOutage<T>(read: () => Promise<T>, pauseMs = 250): Promise
 
 /** Undefined without a running SLURM. A restore then relies on the accounting database. */
 async function queryNextJobId(): Promise<number | undefined> {
-  const { stdout = "" } = await execa("scontrol", ["show", "config"], { reject: false, timeout: 30_000 });
-  const id = /^NEXT_JOB_ID\s*= (\d+)$/m.exec(stdout)?.[1];
+  const shown = await tryProgram("scontrol", ["show", "config"], { timeoutMs: 30_000 }).catch(
+    () => undefined,
+  );
+  const id = /^NEXT_JOB_ID\s*= (\d+)$/m.exec(shown?.stdout ?? "")?.[1];
   return id === undefined ? undefined : Number(id);
 }

@@ -1,21 +1,14 @@
-import {
-  chmod,
-  cp,
-  link,
-  lstat,
-  mkdir,
-  open,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  statfs,
-  writeFile,
-} from "node:fs/promises";
+import { chmod, cp, link, mkdir, open, readFile, rename, rm, statfs, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
-import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+import {
+  listDirectory,
+  pathExists,
+  readFileIfExists,
+  readTextIfExists,
+  writeFileIfChanged,
+} from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { canLowerOomScore, type HostFacts } from "../../host-facts.ts";
 import type { FilePatch } from "../../plan/etcd-log.ts";
@@ -33,7 +26,7 @@ export const linuxHost: Host = {
   request: requestHttps,
   download: downloadHttps,
   converse,
-  readFile: async (path) => (await readFileIfExists(path))?.toString("utf8"),
+  readFile: readTextIfExists,
   writeFile: (path, content, mode) => writeFileIfChanged(path, content, { mode }),
   patchFile,
   setKernelParameter,
@@ -41,7 +34,7 @@ export const linuxHost: Host = {
     await mkdir(path, { recursive: true });
     await chmod(path, mode);
   },
-  list: (directory) => readdir(directory).catch(ifMissing<string[]>([])),
+  list: listDirectory,
   remove: (path) => rm(path, { recursive: true, force: true }),
   link: async (from, to) => {
     await mkdir(dirname(to), { recursive: true });
@@ -55,7 +48,7 @@ export const linuxHost: Host = {
   },
   move,
   empty: async (directory) => {
-    const names = await readdir(directory).catch(ifMissing<string[]>([]));
+    const names = await listDirectory(directory);
     for (const name of names) await rm(join(directory, name), { recursive: true, force: true });
   },
   inspect,
@@ -100,16 +93,10 @@ async function move(from: string, to: string): Promise<void> {
     if (code === "ENOENT") return;
     if (code !== "EXDEV") throw error;
     // rename(2) reports EXDEV before it checks whether the source exists.
-    if (!(await exists(from))) return;
+    if (!(await pathExists(from))) return;
     await cp(from, to, { recursive: true, preserveTimestamps: true });
     await rm(from, { recursive: true, force: true });
   }
-}
-
-function exists(path: string): Promise<boolean> {
-  return lstat(path)
-    .then(() => true)
-    .catch(ifMissing(false));
 }
 
 async function patchFile(path: string, patch: (content: Uint8Array) => FilePatch): Promise<void> {
@@ -144,12 +131,5 @@ async function inspect(): Promise<HostFacts> {
     isContainer: (await readFileIfExists("/run/systemd/container")) !== undefined,
     hasResolvConf: resolvConf !== undefined,
     nameservers: await readNameservers(),
-  };
-}
-
-function ifMissing<T>(value: T): (error: unknown) => T {
-  return (error) => {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return value;
-    throw error;
   };
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { FRONT_DOOR_UNIT, JUPYTER_RUN_DIRECTORY, MDNS_UNIT } from "@cluster-os/api";
 import { fileChanged, systemUnits } from "@cluster-os/host";
 import { Timeouts } from "@cluster-os/std";
-import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { readTextIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
 import type { DoorUnit, JupyterHost } from "../host.ts";
 
 /** The local port of a socket in the state LISTEN, in /proc/net/tcp. */
@@ -19,7 +19,7 @@ export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY, timeouts = Timeou
     const run = `${unit} ${systemUnits.invocation(unit)}`;
     const pid =
       main?.run === run ? main.pid : (await systemUnits.properties(unit, ["MainPID"], signal)).MainPID;
-    const title = await readText(`/proc/${pid}/cmdline`);
+    const title = await readTextIfExists(`/proc/${pid}/cmdline`);
     main = title ? { run, pid } : undefined;
     return title ?? "";
   };
@@ -32,7 +32,7 @@ export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY, timeouts = Timeou
     processTitle,
     listeningPorts,
     canConnect,
-    read: (name) => readText(join(directory, name)),
+    read: (name) => readTextIfExists(join(directory, name)),
     write: async (name, content) => {
       await mkdir(directory, { recursive: true, mode: 0o700 });
       await writeFileIfChanged(join(directory, name), content, { mode: 0o600 });
@@ -42,7 +42,7 @@ export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY, timeouts = Timeou
 }
 
 async function listeningPorts(): Promise<readonly number[]> {
-  const tables = await Promise.all(["tcp", "tcp6"].map((name) => readText(`/proc/net/${name}`)));
+  const tables = await Promise.all(["tcp", "tcp6"].map((name) => readTextIfExists(`/proc/net/${name}`)));
   return [...tables.join("\n").matchAll(LISTENER)].map(([, port = ""]) => Number.parseInt(port, 16));
 }
 
@@ -57,8 +57,4 @@ function canConnect(host: string, port: number, timeout: number): Promise<boolea
     socket.on("timeout", () => finish(false));
     socket.on("error", () => finish(false));
   });
-}
-
-async function readText(path: string): Promise<string | undefined> {
-  return (await readFileIfExists(path))?.toString("utf8");
 }

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { systemUnits, tryProgram } from "@cluster-os/host";
 import { LendingState, type Command } from "@cluster-os/slurm";
 import type { Timeouts } from "@cluster-os/std";
-import { readFileIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
+import { readFileIfExists, readJsonIfValid, writeFileIfChanged } from "@cluster-os/std/drivers";
 
 const DIRECTORY = "var/lib/slurm-pool";
 const STATE = "state.json";
@@ -39,12 +39,7 @@ export class PoolHost {
 
   /** A damaged file counts as missing, so the state is rebuilt from the placeholder pod. */
   async load(): Promise<LendingState | undefined> {
-    const bytes = await readFileIfExists(join(this.#directory, STATE));
-    try {
-      return bytes && LendingState.parse(JSON.parse(bytes.toString("utf8")));
-    } catch {
-      return undefined;
-    }
+    return readJsonIfValid(join(this.#directory, STATE), LendingState);
   }
 
   /** After a crash between the two files, the claim must cover the state. `isGrowing` selects the order that ensures it. */

@@ -14,8 +14,7 @@ import {
   type KnownJobs,
 } from "@cluster-os/slurm";
 import type { Timeouts } from "@cluster-os/std";
-import { readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
-import type { z } from "zod";
+import { readFileIfExists, readJsonIfValid, writeFileAtomic } from "@cluster-os/std/drivers";
 import { COMPLETIONS } from "../completions.ts";
 import { SLURM_PATHS } from "../drivers/files.ts";
 import { CONTROLLER_ENVIRONMENT, TIMEOUT_MS } from "../drivers/programs.ts";
@@ -56,7 +55,7 @@ export class SavedState {
     const skipped: SkippedIds[] = [];
     if (below === 0) return { below, skipped };
     for (const { file, from, to } of await skippedRanges()) {
-      const stored = await readJson(file, SkippedIds);
+      const stored = await readJsonIfValid(pathOf(file), SkippedIds);
       // A completed range lies ahead only after the IDs have wrapped around.
       if (skipped.length === SKIPPED_RANGES_MAX || (stored && to > below)) await rm(pathOf(file));
       else if (to <= below) {
@@ -76,7 +75,7 @@ export class SavedState {
   }
 
   async receipts(): Promise<readonly Receipt[]> {
-    return (await readJson(RECEIPTS, Receipts)) ?? [];
+    return (await readJsonIfValid(pathOf(RECEIPTS), Receipts)) ?? [];
   }
 
   /** The file is for the other replicas, so it need not reach this disk first. */
@@ -122,14 +121,4 @@ async function readCompletions(): Promise<string> {
   const parts = await Promise.all(names.map((name) => readFileIfExists(pathOf(name))));
   if ((await list()).join() !== names.join()) return readCompletions();
   return parts.map((part) => part?.toString("utf8") ?? "").join("\n");
-}
-
-/** Undefined if the file is missing, empty or damaged. */
-async function readJson<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
-  const content = await readFileIfExists(pathOf(name));
-  try {
-    return content && schema.parse(JSON.parse(content.toString("utf8")));
-  } catch {
-    return undefined;
-  }
 }
