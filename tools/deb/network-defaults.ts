@@ -23,6 +23,8 @@ export async function stageNetworkDefaults(root: string): Promise<void> {
   await install("usr/lib/cluster-os/spank/task-environment.so", 0o644, compiled("task-environment.c"));
   await install("usr/lib/cluster-os/spank/job-setup.so", 0o644, compiled("job-setup.c", "private-tmp.c"));
   await install("usr/lib/cluster-os/plugstack-jobs.conf", 0o644, copyOf("plugstack-jobs.conf"));
+  await install("usr/lib/cluster-os/spank/flush.so", 0o644, compiled("flush.c", "job-control.c"));
+  await install("usr/lib/cluster-os/plugstack-flush.conf", 0o644, copyOf("plugstack-flush.conf"));
   await install("usr/lib/cluster-os/libexec/wait-for-homes", 0o755, copyOf("wait-for-homes"));
   await install("etc/profile.d/cluster-os-network.sh", 0o644, copyOf("profile.sh"));
   await install("etc/ssh/sshd_config.d/90-cluster-os-network.conf", 0o644, async (file) =>
@@ -31,7 +33,8 @@ export async function stageNetworkDefaults(root: string): Promise<void> {
 }
 
 function compiled(...sources: readonly string[]): (file: string) => Promise<unknown> {
-  const flags = [...C_FLAGS, "-shared", "-fPIC"];
+  // SLURM unloads its plugins while the thread of flush.so still runs.
+  const flags = [...C_FLAGS, "-shared", "-fPIC", "-Wl,-z,nodelete"];
   return (file) => execa(TARGET.cc, [...flags, "-o", file, ...sources], { cwd: SOURCES });
 }
 

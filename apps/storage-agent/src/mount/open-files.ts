@@ -1,3 +1,4 @@
+import { readlink, rm, symlink } from "node:fs/promises";
 import { STORAGE_FILES_LOST_NAME, type StorageFilesLost } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
@@ -10,6 +11,13 @@ import { IDLE_MS, type CephNode } from "../ceph/node.ts";
 export async function watchOpenFiles(node: CephNode, mountPoint: string): Promise<number> {
   const { host, roots, clock, logger } = node;
   const file = `${mountPoint}/system/open-${node.desired().node.name}`;
+  // SLURM's plugin flush.so opens the same file for each step.
+  const link = `${roots.run}/open-file`;
+  if ((await readlink(link).catch(() => undefined)) !== file) {
+    await rm(link, { force: true });
+    await symlink(file, link);
+    clearWriteError(node, mountPoint);
+  }
   const workedAt = await host.probe.holdOpen(file).catch((error: unknown) => {
     // The leader has yet to create the directory, or the file system is full.
     logger.debug("cannot open a file to watch for evictions", { error: describeError(error) });
@@ -22,5 +30,12 @@ export async function watchOpenFiles(node: CephNode, mountPoint: string): Promis
     lost,
   );
   await writeFileAtomic(`${roots.run}/${STORAGE_FILES_LOST_NAME}`, JSON.stringify(lost), { mode: 0o644 });
+  clearWriteError(node, mountPoint);
   return IDLE_MS;
+}
+
+/** Until one syncfs has reported a write error, Linux also reports it to later descriptors, which would fail a job that lost nothing. */
+function clearWriteError({ host }: CephNode, mountPoint: string): void {
+  // It is expected to fail, and a stall must not delay the watch.
+  host.run("sync", ["--file-system", mountPoint]).catch(() => {});
 }

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, readlinkSync } from "node:fs";
 import { expect } from "chai";
 import { watchOpenFiles } from "../../src/mount/open-files.ts";
 import { TestNode } from "./node.ts";
@@ -14,6 +14,18 @@ describe("the watch on open files", () => {
       workedAt: 1000,
       failedAt: 1130,
     });
+  });
+
+  it("links to the file for jobs, and clears old write errors at first and after each failure", async () => {
+    using test = new TestNode();
+    const flushes: number[] = [];
+    for (const workedAt of [undefined, undefined, 1000]) {
+      test.holdOpen = async () => workedAt;
+      await watchOpenFiles(test.node, "/mount");
+      flushes.push(test.count(/^sync --file-system \/mount$/));
+    }
+    expect(flushes).to.deep.equal([1, 1, 2]);
+    expect(readlinkSync(`${test.roots.run}/open-file`)).to.equal("/mount/system/open-n1");
   });
 
   it("records nothing if the file was read to its end, or could not be opened", async () => {
