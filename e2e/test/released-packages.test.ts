@@ -3,7 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
-import { extractRelease, LAST_RELEASE, releasedPackages } from "@cluster-os/tools/released-packages";
+import {
+  extractRelease,
+  LAST_RELEASE,
+  releasedPackages,
+  writeBundleOf,
+} from "@cluster-os/tools/released-packages";
 
 describe("the released packages", () => {
   let directory = "";
@@ -35,6 +40,19 @@ describe("the released packages", () => {
     const extracted = join(directory, "source", script);
     expect((await execa(extracted)).stdout).to.equal("current --packages");
     expect((await execa(extracted, ["--packages-path"])).stdout).to.equal("current --packages-path");
+  });
+
+  it("are bundled by the release's own tool", async function () {
+    this.timeout(120_000);
+    const [deb, bundle] = [join(directory, "core.deb"), join(directory, "test.bundle")];
+    await mkdir(join(directory, "stage/DEBIAN"), { recursive: true, mode: 0o755 });
+    const control =
+      "Package: cluster-os\nVersion: 0.2.0\nArchitecture: amd64\nMaintainer: m\nDescription: d\n";
+    await writeFile(join(directory, "stage/DEBIAN/control"), control);
+    await execa("dpkg-deb", ["--build", join(directory, "stage"), deb]);
+    await writeBundleOf(join(import.meta.dirname, "../.."), LAST_RELEASE, bundle, [deb]);
+    const { stdout } = await execa("tar", ["--extract", "--to-stdout", `--file=${bundle}`, "manifest.json"]);
+    expect(JSON.parse(stdout)).to.include({ version: "0.2.0", upgradesFrom: "0.1.0" });
   });
 
   it("come from the cache in the order of installation", async () => {

@@ -1,7 +1,7 @@
 /** Builds the Debian packages of a released commit with that commit's own build. */
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readdir, rename, rm, symlink, writeFile } from "node:fs/promises";
-import { homedir } from "node:os";
+import { mkdir, mkdtemp, mkdtempDisposable, readdir, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { homedir, tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { execa } from "execa";
 
@@ -13,9 +13,14 @@ export interface Release {
 }
 
 export const FIRST_RELEASE: Release = { commit: "2597a4ce92ef8485b622f04175bdb1d3a3bc18a4", features: [] };
-export const LAST_RELEASE: Release = {
+export const SECOND_RELEASE: Release = {
   commit: "2c63ed8dcc461fdff55d581f0813eb5052778259",
   features: ["storage", "jupyter", "environments"],
+};
+/** 0.2.0. The two before it are both 0.1.0. */
+export const LAST_RELEASE: Release = {
+  commit: "f5527f7e3d4019f9399faeee4a01c4e985c2c532",
+  features: SECOND_RELEASE.features,
 };
 
 /** The names of a release's packages, in the order of installation. */
@@ -59,6 +64,24 @@ export async function releasedPackages(
     if (file === undefined)
       throw new Error(`${directory} has no package ${name}; remove the directory to rebuild it`);
     return join(directory, file);
+  });
+}
+
+/** Writes an unsigned bundle of `debs` with the tool of `release`, or without one with the checkout's. */
+export async function writeBundleOf(
+  repository: string,
+  release: Release | undefined,
+  out: string,
+  debs: readonly string[],
+): Promise<void> {
+  await using scratch = await mkdtempDisposable(join(tmpdir(), "released-tool-"));
+  const source = release ? join(scratch.path, "source") : repository;
+  if (release) {
+    await extractRelease(repository, release.commit, source);
+    await symlink(resolve(repository, "node_modules"), join(source, "node_modules"));
+  }
+  await execa(process.execPath, [join(source, "tools/release/bundle.ts"), out, ...debs], {
+    env: { SIGNING_KEY: "" },
   });
 }
 

@@ -16,23 +16,24 @@ import {
 } from "../../support/slurm.ts";
 import { autopilotLeader, waitUntilHealthy, rolesOf } from "../../support/health.ts";
 import { describeBundleUpgrade } from "./bundle-upgrade.part.ts";
-import { bootRelease, expectNewPodsOnly, identities } from "./released-cluster.ts";
+import { bootRelease, followingServer, identities, waitForBuild, type Build } from "./released-cluster.ts";
+import { Rollout } from "./rollout.ts";
 import { FIRST_RELEASE } from "@cluster-os/tools/released-packages";
 
 /** Three servers and a worker. */
 const NODES = 4;
 const TEXT = "written before the upgrade";
 
-const cluster = scenario({ nodes: NODES, capabilities: ["host-files"], minutes: 30, diskGib: 10 });
+const cluster = scenario({ nodes: NODES, capabilities: ["host-files"], minutes: 40, diskGib: 10 });
 
-describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded node by node`, function () {
+describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded through the last release`, function () {
   this.timeout(10 * MINUTE_MS);
   // Each test builds on the ones before it.
   this.bail(true);
 
   const { lab } = cluster;
-  let released: readonly string[];
-  let current: readonly string[];
+  let last: Build;
+  let current: Build;
   let identitiesBefore: unknown;
   let heldJob = "";
   let runningJob = "";
@@ -40,7 +41,7 @@ describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded n
   before("four nodes boot with the released packages", async function () {
     // Without a cache, both builds compile Kubernetes.
     this.timeout(120 * MINUTE_MS);
-    ({ released, current } = await bootRelease(lab, FIRST_RELEASE, NODES));
+    ({ last, current } = await bootRelease(cluster, FIRST_RELEASE));
   });
 
   after(tearDownLab);
@@ -59,7 +60,7 @@ describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded n
     identitiesBefore = await identities(lab);
   });
 
-  it("old and new nodes work together after each `dpkg --install`, with the leader last", async function () {
+  it("old and new nodes work together after each `dpkg --install` of the last release, with the leader last", async function () {
     this.timeout(30 * MINUTE_MS);
     let remaining = await lab.machines();
     while (remaining.length > 0) {
@@ -67,7 +68,7 @@ describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded n
       const next = remaining.find(({ number }) => number !== leader.number) ?? leader;
       remaining = remaining.filter(({ number }) => number !== next.number);
       console.log(`        (upgrading ${next.name}; the leader is ${leader.name})`);
-      await upgrade(next, current);
+      await upgrade(next, last.debs);
       await waitUntilHealthy(lab);
       for (const server of (await rolesOf(lab)).servers)
         await timed(`a write on ${server.name}`, () => acceptsWrite(server));
@@ -87,8 +88,13 @@ describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded n
       },
       3 * MINUTE_MS,
     );
-    await eventually("the new operators", expectNewPodsOnly, 6 * MINUTE_MS);
-    await waitUntilHealthy(lab);
+    await waitForBuild(lab, last);
+  });
+
+  it("that release's `cluster-os upgrade` installs the checkout's bundle", async function () {
+    this.timeout(75 * MINUTE_MS);
+    await (await Rollout.start(lab, current)).finish();
+    await waitForBuild(lab, current);
   });
 
   it("every node has the same cluster, node ID, name, index and mesh address", async () => {
@@ -125,10 +131,9 @@ describe(`a cluster of release ${FIRST_RELEASE.commit.slice(0, 7)} is upgraded n
   describeBundleUpgrade(lab);
 
   describe("a downgrade by hand", () => {
-    it("a server that returns to the released packages reads its state and is Ready", async () => {
-      const leader = await autopilotLeader(lab);
-      const server = (await rolesOf(lab)).servers.find(({ number }) => number !== leader.number) ?? leader;
-      for (const debs of [released, current]) {
+    it("a server that returns to the last release reads its state and is Ready", async () => {
+      const server = await followingServer(lab);
+      for (const { debs } of [last, current]) {
         await upgrade(server, debs);
         await waitUntilHealthy(lab);
         expect(await identities(lab)).to.deep.equal(identitiesBefore);

@@ -80,12 +80,18 @@ export class UserData {
     });
     before.failedJob = await this.#submit("--wrap='exit 7'");
     await this.expectAccounting();
-    const everywhere = `--no-requeue --nodes=${this.#machines.length}`;
-    before.runningJob = await this.#submit(`${everywhere} --wrap='srun --kill-on-bad-exit sleep 14400'`);
-    await this.#expectJobRunning();
 
     await this.#startNotebook("pod");
     await eventually("a cell", () => this.#user.runCell(`text = "${TEXT}"`));
+  }
+
+  /** Call it after the pods have started: a loan needs a free core. */
+  async startJob(): Promise<void> {
+    const everywhere = `--no-requeue --nodes=${this.#machines.length}`;
+    this.#before.runningJob = await this.#submit(
+      `${everywhere} --wrap='srun --kill-on-bad-exit sleep 14400'`,
+    );
+    await this.#expectJobRunning();
   }
 
   /** The files are unchanged on every node, and a write on one node is visible on the others. */
@@ -149,14 +155,19 @@ export class UserData {
     await withController(() => this.#shell(`scancel ${runningJob}`));
     await this.#expectRecord(runningJob, "CANCELLED");
     expect(await waitForVersion(ENVIRONMENT, 8 * MINUTE_MS)).to.not.equal(environment);
+    await this.expectNewJob();
+  }
+
+  /** A job on every node uses the second build of the environment. */
+  async expectNewJob(): Promise<void> {
     await this.#expectGreetings(2, "--mem=200M");
   }
 
-  /** Groups are new since the release, so the accounting script must have restarted. */
+  /** Groups are new since 0.1.0, so the accounting script must have restarted. */
   async expectNewGroup(): Promise<void> {
     const [group, { name }] = [uniqueName("physics"), this.#user];
     const { exitCode, stderr } = await clusterOs(["group", "add", group, name]);
-    // The project folder needs ACLs, which a ceph-fuse that the release started does not have.
+    // The project folder needs ACLs, which a ceph-fuse that 0.1.0 started does not have.
     if (exitCode !== 0) expect(stderr).to.include("runs without ACLs; reboot that node");
     const associations = "sacctmgr --noheader --parsable2 show associations format=account,user";
     await eventually("the group's SLURM account", async () =>
@@ -171,6 +182,7 @@ export class UserData {
       await this.#startNotebook(profile);
       expect(await this.#user.runCell(WHO_AND_WHERE)).to.match(new RegExp(`^${uid} ${job}\\n$`));
     }
+    await this.#user.stop();
   }
 
   /** Runs a script that has to succeed in the user's login shell. */
