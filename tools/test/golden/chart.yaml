@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 value: 1000000000
 preemptionPolicy: Never
 description: For the pods that request SLURM's part of each node.
@@ -24,7 +24,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -42,7 +42,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -60,7 +60,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -78,7 +78,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 ---
 # Source: cluster-os/templates/addons/network-policy.yaml
 apiVersion: v1
@@ -90,7 +90,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 # workspace-operator creates the Deployment of jupyterhub-operator when a node has the package cluster-os-jupyter.
@@ -103,7 +103,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 automountServiceAccountToken: false
 ---
 # Source: cluster-os/templates/service-account.yaml
@@ -116,7 +116,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 # Only pods that opt in get its token.
 automountServiceAccountToken: false
 ---
@@ -130,7 +130,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 # Only pods that opt in get its token.
 automountServiceAccountToken: false
 ---
@@ -144,7 +144,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 # Only pods that opt in get its token.
 automountServiceAccountToken: false
 ---
@@ -157,7 +157,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [""]
     resources: [nodes/metrics]
@@ -186,7 +186,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [metrics.k8s.io]
@@ -202,7 +202,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [""]
     resources: [namespaces, pods]
@@ -230,7 +230,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [cluster-os.dev]
     resources: [clusternodes]
@@ -291,7 +291,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [cluster-os.dev]
     resources: [jupyterhubs]
@@ -348,7 +348,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [""]
     resources: [configmaps, pods, secrets, serviceaccounts, services]
@@ -380,7 +380,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [cluster-os.dev]
     resources: [slurmclusters]
@@ -424,7 +424,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [cluster-os.dev]
     resources: [clusternodes, slurmclusters]
@@ -503,7 +503,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluster-os:metrics-server" }
 subjects:
   - { kind: ServiceAccount, name: cluster-os-metrics-server, namespace: kube-system }
@@ -517,7 +517,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluster-os:network-policy" }
 subjects:
   - { kind: ServiceAccount, name: cluster-os-network-policy, namespace: kube-system }
@@ -531,7 +531,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -550,7 +550,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -569,7 +569,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -588,7 +588,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -608,7 +608,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -641,7 +641,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -688,7 +688,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -736,7 +736,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -776,7 +776,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -796,7 +796,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -816,7 +816,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -836,7 +836,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -857,7 +857,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   selector:
     app.kubernetes.io/name: cluster-os-metrics-server
@@ -875,7 +875,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   selector:
     app.kubernetes.io/name: jupyterhub-operator
@@ -894,7 +894,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   selector:
     app.kubernetes.io/name: clusternode-operator
@@ -914,7 +914,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   selector:
     app.kubernetes.io/name: slurm-operator
@@ -934,7 +934,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   selector:
     app.kubernetes.io/name: workspace-operator
@@ -954,7 +954,7 @@ metadata:
     app.kubernetes.io/name: jupyterhub-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   selector:
     app.kubernetes.io/name: jupyterhub-operator
@@ -989,7 +989,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   revisionHistoryLimit: 3
   # The program exits on a kernel that cannot enforce policies, so its pod never counts as available.
@@ -1004,7 +1004,7 @@ spec:
         app.kubernetes.io/name: cluster-os-network-policy
         app.kubernetes.io/part-of: cluster-os
         app.kubernetes.io/managed-by: cluster-os
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
     spec:
       serviceAccountName: cluster-os-network-policy
       priorityClassName: system-node-critical
@@ -1049,7 +1049,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-metrics-server
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   # No `replicas`, so that an administrator's `kubectl scale` outlasts an upgrade.
   revisionHistoryLimit: 3
@@ -1065,7 +1065,7 @@ spec:
         app.kubernetes.io/name: cluster-os-metrics-server
         app.kubernetes.io/part-of: cluster-os
         app.kubernetes.io/managed-by: cluster-os
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
     spec:
       serviceAccountName: cluster-os-metrics-server
       priorityClassName: system-cluster-critical
@@ -1131,7 +1131,7 @@ metadata:
     app.kubernetes.io/name: clusternode-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
   # bootstrap and clusternode-operator lower `replicas` to the number of nodes.
   annotations:
     cluster-os.dev/max-replicas: "2"
@@ -1154,7 +1154,7 @@ spec:
         app.kubernetes.io/name: clusternode-operator
         app.kubernetes.io/part-of: cluster-os
         app.kubernetes.io/managed-by: cluster-os
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
     spec:
       serviceAccountName: clusternode-operator
       automountServiceAccountToken: true
@@ -1261,7 +1261,7 @@ metadata:
     app.kubernetes.io/name: slurm-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
   # bootstrap and clusternode-operator lower `replicas` to the number of nodes.
   annotations:
     cluster-os.dev/max-replicas: "2"
@@ -1284,7 +1284,7 @@ spec:
         app.kubernetes.io/name: slurm-operator
         app.kubernetes.io/part-of: cluster-os
         app.kubernetes.io/managed-by: cluster-os
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
     spec:
       serviceAccountName: slurm-operator
       automountServiceAccountToken: true
@@ -1391,7 +1391,7 @@ metadata:
     app.kubernetes.io/name: workspace-operator
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
   # bootstrap and clusternode-operator lower `replicas` to the number of nodes.
   annotations:
     cluster-os.dev/max-replicas: "2"
@@ -1414,7 +1414,7 @@ spec:
         app.kubernetes.io/name: workspace-operator
         app.kubernetes.io/part-of: cluster-os
         app.kubernetes.io/managed-by: cluster-os
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
     spec:
       serviceAccountName: workspace-operator
       automountServiceAccountToken: true
@@ -1526,7 +1526,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   failurePolicy: Ignore
   paramKind: { apiVersion: cluster-os.dev/v1alpha1, kind: ClusterConfiguration }
@@ -2278,7 +2278,7 @@ metadata:
     app.kubernetes.io/name: cluster-os-network-policy
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   policyName: cluster-os-network-policy
   validationActions: [Warn]
