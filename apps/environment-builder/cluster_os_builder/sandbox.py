@@ -80,6 +80,11 @@ class Sandbox:
             "PATH": f"{self.prefix}/bin:/usr/bin:/bin",
             "PREFIX": self.prefix,
         }
+        # bwrap would take the text after a NUL for options of its own.
+        texts = [*environment.items(), *((repr(word), word) for word in (*environment, *arguments))]
+        for name, text in texts:
+            if "\0" in text:
+                raise BuildError(reason, f"{message}\n{name} contains a NUL character, which is not allowed.")
         # Variables such as LD_PRELOAD must not apply to bwrap itself, and values stay out of arguments.
         options = "".join(f"--setenv\0{name}\0{value}\0" for name, value in environment.items())
         with open(os.memfd_create("options"), "w+b") as file, tempfile.TemporaryFile(dir=self.tmp) as log:
