@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
 import { describeError } from "@cluster-os/std";
 import { expect } from "chai";
 import { readBundle } from "../src/commands/env/bundle.ts";
@@ -51,12 +51,19 @@ describe("env: bundles", function () {
   it("leaves nothing behind if the disk is full, or the file changes during the copy", async () => {
     const large = await bundle("x".repeat(20_000_000));
     const onFullDisk = store((argv, options) =>
-      captureIn(file(""))(argv[0] === "dd" ? [...argv, "of=/dev/full"] : argv, options),
+      captureIn(file(""))(argv.includes("dd") ? [...argv, "of=/dev/full"] : argv, options),
     );
     expect(await failure(onFullDisk.add(large))).to.match(/cannot use the shared file system: dd: .*full/);
     file("science.bundle", "");
     expect(await failure(store().add(large))).to.include("wrong checksum");
     expect(readdirSync(file(STORE))).to.deep.equal([]);
+  });
+
+  it("follows no link in the shared file system", async () => {
+    mkdirSync(file("private"));
+    symlinkSync(file("private"), file("system"));
+    expect(await failure(store().add(await bundle("image")))).to.include("cannot use the shared file system");
+    expect(readdirSync(file("private"))).to.deep.equal([]);
   });
 
   it("does not write below the mount point while it is not mounted", async () => {

@@ -7,6 +7,8 @@ import { writeBundle } from "../src/commands/env/bundle.ts";
 import { localHost } from "../src/drivers/local-host.ts";
 import type { Host } from "../src/hosts.ts";
 
+const LIBEXEC = join(import.meta.dirname, "../../../infra/systemd/libexec");
+
 export const ID = "0123456789abcdef";
 
 /** Gives each test an empty directory. The result returns a path in it, and writes `content` there. */
@@ -51,7 +53,10 @@ export function captureIn(root: string, fileSystem = "ceph"): Host["capture"] {
   return (argv, options) => {
     if (argv.includes("--file-system"))
       return Promise.resolve({ exitCode: 0, stdout: fileSystem, stderr: "" });
-    const moved = argv.map((word) => word.replace(STORAGE_MOUNT_POINT, root));
-    return localHost.capture(moved, options);
+    const moved = argv.map((word) =>
+      word.replace(STORAGE_MOUNT_POINT, root).replace("/usr/lib/cluster-os/libexec", LIBEXEC),
+    );
+    const mounted = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"', root];
+    return localHost.capture([...mounted, ...moved], options);
   };
 }

@@ -114,6 +114,17 @@ export class CephMount {
     await (client === "kernel" ? this.#mountByKernel(monitorAddresses) : this.#mountByFuse());
   }
 
+  /** Any node can put a link into the file system, which would lead root to this node's own files. */
+  async forbidLinks(): Promise<void> {
+    const { host, timeouts } = this.#node;
+    const options = "remount,bind,noatime,nosuid,nodev,nosymfollow";
+    await host.run(
+      "mount",
+      ["--no-canonicalize", "--internal-only", "-o", options, "none", this.#target.path],
+      timeouts.ms(15_000),
+    );
+  }
+
   /** Flushes what it can, unless the mount is dead, and then fails all requests that still wait for it. */
   async detach(how: "flush" | "abort"): Promise<void> {
     const { host, timeouts } = this.#node;

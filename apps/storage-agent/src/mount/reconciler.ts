@@ -102,6 +102,8 @@ export class MountReconciler {
 
   async #adopt({ client }: Attachment): Promise<void> {
     const { host, logger } = this.#node;
+    // Homes and volumes are bound from the other mount, and need their links.
+    if (this.#options.target.name === "admin") await this.#mount.forbidLinks();
     await writeFileIfChanged(this.#marker, "", { mode: 0o644 });
     if (client !== "kernel") return;
     await host.limitDirtyPages().catch((error: unknown) => {

@@ -28,9 +28,9 @@ async function setUp(test: TestNode) {
     return line.includes("ceph-fuse") ? "exits" : "";
   };
   await writeConfiguration(test.node, []);
-  const open = () =>
+  const open = (name: "shared" | "admin" = "shared") =>
     new MountReconciler(test.node, {
-      target: { name: "shared", path, entity: "client.node.n1" },
+      target: { name, path, entity: "client.node.n1" },
       monitorAddresses: () => ["127.0.0.11"],
       beforeUnmount: async () => void test.ran.push("release binds"),
     });
@@ -50,6 +50,17 @@ describe("the mount", () => {
       1,
     );
     expect(test.ran.join()).not.to.include(KEY);
+  });
+
+  it("follows no links where root creates homes, but where users work", async () => {
+    for (const [name, count] of [
+      ["admin", 1],
+      ["shared", 0],
+    ] as const) {
+      using test = new TestNode();
+      await test.runPasses((await setUp(test)).open(name), 4);
+      expect(test.count(/nosymfollow/), name).to.equal(count);
+    }
   });
 
   it("limits the dirty pages of a new mount and of one that it adopts, and flushes before it unmounts", async () => {

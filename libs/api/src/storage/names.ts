@@ -32,6 +32,12 @@ export const STORAGE_RUN_DIRECTORY = "/run/cluster-os-storage";
 /** Where the root of the file system is mounted. */
 export const STORAGE_MOUNT_POINT = "/srv/cluster-os";
 
+/** Put it before a command that root runs on shared storage, where any node can create links. */
+export const WITHOUT_SHARED_LINKS = [
+  "/usr/lib/cluster-os/libexec/without-links",
+  STORAGE_MOUNT_POINT,
+] as const;
+
 /** A StorageNodeSpec as JSON (0600). node-agent writes it, storage-agent reads it. */
 export const STORAGE_DESIRED_PATH = `${STORAGE_STATE_DIRECTORY}/desired.json`;
 

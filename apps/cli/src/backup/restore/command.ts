@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { IMAGE_STAGING_DIRECTORY, STORAGE_MOUNT_POINT } from "@cluster-os/api";
+import { IMAGE_STAGING_DIRECTORY, STORAGE_MOUNT_POINT, WITHOUT_SHARED_LINKS } from "@cluster-os/api";
 import {
   BACKUP_LAYOUT,
   openRepository,
@@ -28,6 +28,7 @@ export async function restore(args: readonly string[], context: Context): Promis
   const [path] = positionals;
   if (path === undefined && values.to !== undefined) throw new UsageError("--to needs the PATH to restore");
   for (const argument of [path, values.to]) if (argument !== undefined) sharedPathOf(argument);
+  restartWithoutLinks();
   const server = await Server.find(context);
   await using repository = await openRepository(server);
   if (!existsSync(join(STORAGE_MOUNT_POINT, "system")))
@@ -44,6 +45,14 @@ export async function restore(args: readonly string[], context: Context): Promis
     session.progress.end();
   }
   return 0;
+}
+
+/** On a node, replaces this process, so that neither it nor restic follows a link that another node puts among the downloads. */
+function restartWithoutLinks(): void {
+  const [[program], marker] = [WITHOUT_SHARED_LINKS, "CLUSTER_OS_WITHOUT_LINKS"];
+  if (process.env[marker] !== undefined || process.getuid?.() !== 0 || !existsSync(program)) return;
+  const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  process.execve?.(program, [...WITHOUT_SHARED_LINKS, ...command], { ...process.env, [marker]: "1" });
 }
 
 function sessionOf(server: Server, restic: Session["restic"], isConfirmed: boolean): Session {

@@ -7,6 +7,7 @@ import {
   environmentStorePath,
   environmentUploadsPath,
   STORAGE_MOUNT_POINT,
+  WITHOUT_SHARED_LINKS,
   type Architecture,
 } from "@cluster-os/api";
 import { CommandError } from "../../command.ts";
@@ -51,7 +52,7 @@ export class ImageStore {
       await this.#run(["mkdir", "-p", "--mode=755", dirname(target)]);
       await this.#run(["mv", "--no-target-directory", staging, target]);
     } finally {
-      await this.#node.capture(["rm", "-rf", staging]);
+      await this.#capture(["rm", "-rf", staging]);
     }
     return { id, digest };
   }
@@ -70,14 +71,15 @@ export class ImageStore {
         await this.#run(["mv", copy, `${environmentUploadsPath(name)}/`]);
       }
     } finally {
-      await this.#node.capture(["rm", "-rf", staging]);
+      await this.#capture(["rm", "-rf", staging]);
     }
   }
 
   /** A failure only leaves unused files, so it does not stop the command. */
   async removeUploads(name: string, uploads: readonly { readonly sha256: string }[]): Promise<void> {
     const paths = uploads.map(({ sha256 }) => `${environmentUploadsPath(name)}/${sha256}`);
-    if (paths.length > 0) await this.#node.capture([...WITH_TIMEOUT, "rm", "-f", ...paths]);
+    if (paths.length > 0)
+      await this.#node.capture([...WITH_TIMEOUT, ...WITHOUT_SHARED_LINKS, "rm", "-f", ...paths]);
   }
 
   async #write(path: string, content: string | Readable): Promise<void> {
@@ -107,8 +109,8 @@ export class ImageStore {
 
   /** Undefined unless the directory has an image that matches its manifest. */
   async #verifiedDigest(directory: string): Promise<string | undefined> {
-    const manifest = await this.#node.capture(["cat", `${directory}/${ENVIRONMENT_FILES.manifest}`]);
-    const sum = await this.#node.capture(["sha256sum", `${directory}/${ENVIRONMENT_FILES.image}`]);
+    const manifest = await this.#capture(["cat", `${directory}/${ENVIRONMENT_FILES.manifest}`]);
+    const sum = await this.#capture(["sha256sum", `${directory}/${ENVIRONMENT_FILES.image}`]);
     const digest = `sha256:${sum.stdout.slice(0, 64)}`;
     return parseJson(EnvironmentManifest, manifest.stdout)?.digest === digest ? digest : undefined;
   }
@@ -127,8 +129,11 @@ export class ImageStore {
       });
   }
 
+  readonly #capture: Host["capture"] = (argv, options) =>
+    this.#node.capture([...WITHOUT_SHARED_LINKS, ...argv], options);
+
   async #run(argv: readonly string[], input?: string | Readable): Promise<string> {
-    const result = await this.#node.capture(argv, input === undefined ? {} : { input });
+    const result = await this.#capture(argv, input === undefined ? {} : { input });
     return outputOf("use the shared file system", result, this.#program);
   }
 }
