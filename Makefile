@@ -9,7 +9,9 @@ FEATURES =
 FILES =
 BRIDGE =
 DRIVER =
-MINUTES ?= 30
+LAB =
+GREP =
+AGAIN =
 # Can be set only on the command line, because CONFIG is a common name in the environment.
 CONFIG =
 export CONFIG
@@ -120,11 +122,13 @@ lint: node_modules ## Check lint rules, layering and types
 test: deps ## Run the checks for every change: format, lint, types, unit tests, simulation, one smoke cluster
 	node tools/run-tests/main.ts
 
-test-full: deps ## Run every test and every scenario, without cached results (several hours)
-	CLUSTER_OS_TEST_FULL=1 NX_SKIP_NX_CACHE=true node tools/run-tests/main.ts full
+test-full: deps ## Run every test and scenario that has not passed on this code; MINUTES=150 runs what fits, failed and stalest first
+	CLUSTER_OS_TEST_FULL=1 NX_SKIP_NX_CACHE=true node tools/run-tests/main.ts --resume $(if $(AGAIN),--again) \
+	  --minutes='$(MINUTES)' --driver='$(DRIVER)' $(or $(addprefix scenarios:,$(ONLY)),full)
 
-test-cluster: deps ## Run the cluster scenarios, or with ONLY=<subject> those of one subject in e2e/scenarios
-	node tools/run-tests/main.ts builds $(addprefix scenarios:,$(or $(ONLY),cluster))
+test-cluster: deps ## Run the cluster scenarios, or ONLY=<subject> of e2e/scenarios; DRIVER=uml uses guests, LAB=<name> a running lab, GREP=<title> selects tests
+	node tools/run-tests/main.ts --driver='$(DRIVER)' --lab='$(LAB)' $(if $(GREP),--grep="$$GREP") \
+	  $(if $(LAB),,builds) $(addprefix scenarios:,$(or $(ONLY),cluster))
 
 test-slurm: deps ## Run the SLURM scenarios
 	node tools/run-tests/main.ts builds scenarios:slurm
@@ -143,7 +147,7 @@ test-upgrade: deps ## Upgrade Kubernetes from one minor version to the next on r
 
 test-chaos: NODES = 5
 test-chaos: node $(if $(SEED),,test-long) ## Run the long scenarios, then inject random faults for MINUTES on NODES machines; with SEED, only the faults
-	cd e2e && node --conditions=@cluster-os/source chaos/main.ts --seed $(or $(SEED),1) --minutes $(MINUTES) \
+	cd e2e && node --conditions=@cluster-os/source chaos/main.ts --seed $(or $(SEED),1) --minutes $(or $(MINUTES),30) \
 	  --nodes $(NODES) --report ../dist/chaos.md
 
 ##@ Test on virtual machines

@@ -1,5 +1,8 @@
 import { admissionPolicyObjects, crdOf, RESOURCE_DEFINITIONS } from "@cluster-os/api";
 import { stringify } from "yaml";
+import { TESTED_PAGE } from "../run-tests/results-table.ts";
+import { testedPage } from "../run-tests/results.ts";
+import { root } from "../run-tests/workspace.ts";
 import { commandLinePage, configFilePage, localApiPage } from "./pages.ts";
 import { resourceIndexPage, resourcePage } from "./resource-pages.ts";
 
@@ -10,7 +13,7 @@ const YAML_HEADER = "# Generated from libs/api by tools/generate/main.ts; a chan
 
 const PLAIN = { lineWidth: 0, aliasDuplicateObjects: false } as const;
 
-/** Returns the content of every file that is generated from the zod schemas, by its path in the repository. */
+/** Returns the content of every file that is generated from the zod schemas or the test results, by its path in the repository. */
 export function generatedFiles(resources = RESOURCE_DEFINITIONS): ReadonlyMap<string, string> {
   return new Map([
     ...resources.flatMap((resource): [string, string][] => [
@@ -24,6 +27,7 @@ export function generatedFiles(resources = RESOURCE_DEFINITIONS): ReadonlyMap<st
           .map((object) => stringify(object, PLAIN))
           .join("---\n"),
     ],
+    [TESTED_PAGE, testedPage(root)],
     ["docs/reference/resources.md", resourceIndexPage(resources)],
     ["docs/reference/config-file.md", configFilePage()],
     ["docs/reference/local-api.md", localApiPage()],

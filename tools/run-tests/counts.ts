@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 
 /** The outcome of a test run, or of several. */
 export interface Counts {
@@ -34,6 +35,13 @@ export function readCounts(resultsFile: string): Counts {
   return counts.passed + counts.failed === 0
     ? sum([counts, oneFailed(`${resultsFile}: no test ran`)])
     : counts;
+}
+
+/** Whether the run finished without selecting a test. */
+export function isEmptyRun(resultsFile: string): boolean {
+  return (
+    existsSync(resultsFile) && isDeepStrictEqual(parseCounts(readFileSync(resultsFile, "utf8")), sum([]))
+  );
 }
 
 /** The counts of all test runs of one command. A non-zero exit code is a failure even if every test passed. */

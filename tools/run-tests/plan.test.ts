@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { plan, scenarioEnvOf, STAGE_NAMES, UsageError } from "./plan.ts";
+import { BUILDS, plan, STAGE_NAMES, stageChecks, UsageError } from "./plan.ts";
 
 describe("the plan of a test run", () => {
   it("by default ends with the smoke cluster, which has the host to itself", () => {
@@ -7,35 +7,18 @@ describe("the plan of a test run", () => {
       background: ["format", "typecheck", "lint", "simulation", "python"],
       foreground: ["builds", "unit", "repository"],
       exclusive: ["smoke"],
+      selectors: [],
     });
   });
 
-  it("full leaves out only the stages that the selector `all` includes", () => {
-    const planned = Object.values(plan(["full"])).flat();
-    expect(STAGE_NAMES.filter((name) => !planned.includes(name))).to.deep.equal([
+  it("full checks every scenario, and every stage that is neither a build nor a group of scenarios", () => {
+    const checked = stageChecks(plan(["full"])).map(({ name }) => name);
+    expect(STAGE_NAMES.filter((name) => !checked.includes(name) && !(name in BUILDS))).to.deep.equal([
       "smoke",
       "lab",
       "resilience",
     ]);
-    expect(planned).to.include.members(["scenarios:all", "scenarios:compat", "scenarios:vm"]);
-  });
-
-  it("full builds the images, then a release, and then runs the scenarios that need them", () => {
-    const order = [
-      "images",
-      "release",
-      "arm64-image",
-      "scenarios:image",
-      "scenarios:usb",
-      "scenarios:netboot",
-      "scenarios:arm64",
-    ];
-    expect(plan(["full"]).exclusive.filter((name) => order.includes(name))).to.deep.equal(order);
-  });
-
-  it("tests the publisher's release unless it builds one", () => {
-    expect(scenarioEnvOf(plan(["full"]))).to.deep.equal({ CLUSTER_OS_RELEASE_NAME: "test-release" });
-    expect(scenarioEnvOf(plan(["scenarios:usb/disks"]))).to.deep.equal({});
+    expect(plan(["full"]).selectors).to.deep.equal(["full"]);
   });
 
   it("runs static checks in the foreground when there is nothing else", () => {
@@ -43,13 +26,14 @@ describe("the plan of a test run", () => {
       background: [],
       foreground: ["format", "lint"],
       exclusive: [],
+      selectors: [],
     });
   });
 
   it("builds before it runs scenarios", () => {
     expect(plan(["scenarios:slurm", "builds"])).to.deep.include({
       foreground: ["builds"],
-      exclusive: ["scenarios:slurm"],
+      selectors: ["slurm"],
     });
   });
 

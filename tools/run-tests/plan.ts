@@ -26,7 +26,7 @@ export type StageName = NamedStage | `scenarios:${string}`;
 /** `make test`. */
 const DEFAULT_STAGES: readonly StageName[] = [...BACKGROUND, ...FOREGROUND, "smoke"];
 
-/** `make test-full`. The selector `all` includes the stages smoke, lab and resilience. */
+/** `make test-full`. Its scenarios include the stages smoke, lab and resilience. */
 const FULL_STAGES: readonly StageName[] = [
   ...BACKGROUND,
   ...FOREGROUND,
@@ -35,24 +35,41 @@ const FULL_STAGES: readonly StageName[] = [
   "samples",
   "machines",
   "vm",
-  "images",
-  "release",
-  "arm64-image",
-  "scenarios:all",
-  "scenarios:compat",
-  "scenarios:vm",
-  "scenarios:image",
-  "scenarios:usb",
-  "scenarios:netboot",
-  "scenarios:arm64",
+  "scenarios:full",
 ];
+
+/** Estimates for two cores and warm caches. */
+interface Cost {
+  readonly minutes: number;
+  readonly diskGib: number;
+}
+
+/** The stages whose output others need. A full run repeats them on demand, because another checkout may have recorded the results. */
+export const BUILDS = {
+  builds: { minutes: 3, diskGib: 4 },
+  images: { minutes: 15, diskGib: 30 },
+  release: { minutes: 10, diskGib: 10 },
+  "arm64-image": { minutes: 45, diskGib: 20 },
+} as const satisfies Partial<Record<NamedStage, Cost>>;
+export type Build = keyof typeof BUILDS;
+
+const STAGE_COST: Cost = { minutes: 15, diskGib: 4 };
+
+/** A stage, or a scenario on a driver. */
+export interface Check extends Cost {
+  readonly name: string;
+  readonly driver?: string;
+  readonly needs: readonly Build[];
+}
 
 export interface Plan {
   /** Runs at the same time as `foreground`. */
-  readonly background: readonly StageName[];
-  readonly foreground: readonly StageName[];
+  readonly background: readonly NamedStage[];
+  readonly foreground: readonly NamedStage[];
   /** Runs after both have finished. */
-  readonly exclusive: readonly StageName[];
+  readonly exclusive: readonly NamedStage[];
+  /** For e2e/run.ts. These scenarios run last. */
+  readonly selectors: readonly string[];
 }
 
 export class UsageError extends Error {}
@@ -61,31 +78,40 @@ export class UsageError extends Error {}
 export function plan(args: readonly string[]): Plan {
   const requested =
     args.length === 0 ? DEFAULT_STAGES : args.flatMap((arg) => (arg === "full" ? FULL_STAGES : arg));
-  const unknown = requested.filter(
-    (name) => !isScenarios(name) && !STAGE_NAMES.some((known) => known === name),
-  );
+  const unknown = requested.filter((name) => !isScenarios(name) && !isNamedStage(name));
   if (unknown.length > 0) {
     throw new UsageError(
       `there is no stage ${unknown.join(", ")}; the stages are ${STAGE_NAMES.join(", ")}, scenarios:<selector> and full`,
     );
   }
-  const chosen = (names: readonly StageName[]): StageName[] =>
+  const chosen = (names: readonly NamedStage[]): NamedStage[] =>
     names.filter((name) => requested.includes(name));
   const [background, foreground] = [chosen(BACKGROUND), chosen(FOREGROUND)];
-  const exclusive = [...chosen(EXCLUSIVE), ...new Set(requested.filter(isScenarios))];
+  const exclusive = chosen(EXCLUSIVE);
+  const selectors = requested.filter(isScenarios).map((name) => name.slice("scenarios:".length));
   return foreground.length === 0
-    ? { background: [], foreground: background, exclusive }
-    : { background, foreground, exclusive };
+    ? { background: [], foreground: background, exclusive, selectors }
+    : { background, foreground, exclusive, selectors };
 }
 
 /** The directory in dist/ of the release that the stage `release` signs with a temporary key. dist/release is the publisher's. */
 export const TEST_RELEASE = "test-release";
 
-/** The environment of the plan's scenarios. If the plan builds a release, they test that one. */
-export function scenarioEnvOf({ exclusive }: Plan): Readonly<Record<string, string>> {
-  return exclusive.includes("release") ? { CLUSTER_OS_RELEASE_NAME: TEST_RELEASE } : {};
+/** The plan's stages, without the builds. */
+export function stageChecks({ background, foreground, exclusive }: Plan): readonly Check[] {
+  return [...background, ...foreground, ...exclusive]
+    .filter((name) => !(name in BUILDS))
+    .map((name) => ({
+      name,
+      ...STAGE_COST,
+      needs: BACKGROUND.some((one) => one === name) ? [] : ["builds"],
+    }));
 }
 
-export function isScenarios(name: string): name is `scenarios:${string}` {
+export function isNamedStage(name: string): name is NamedStage {
+  return STAGE_NAMES.some((known) => known === name);
+}
+
+function isScenarios(name: string): name is `scenarios:${string}` {
   return /^scenarios:[^-]/.test(name);
 }

@@ -1,19 +1,17 @@
 /** What each stage runs. */
-import { existsSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { mkdtempDisposable } from "node:fs/promises";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
-import { countsOf, ONE_PASSED, oneFailed, type Counts } from "./counts.ts";
-import { isScenarios, TEST_RELEASE, type NamedStage, type StageName } from "./plan.ts";
+import { countsOf, isEmptyRun, ONE_PASSED, oneFailed, sum, type Counts } from "./counts.ts";
+import { TEST_RELEASE, UsageError, type Check, type NamedStage } from "./plan.ts";
 import type { Run } from "./run.ts";
-import { resultsFile, root, type Project } from "./workspace.ts";
+import { resultsFile, root, toolEnv, type Project } from "./workspace.ts";
 
 export interface StageContext {
   readonly projects: readonly Project[];
   readonly run: Run;
-  /** Added to the environment of `scenarios:<selector>`. */
-  readonly scenarioEnv: Readonly<Record<string, string>>;
 }
 
 /** Its tests read the whole repository, so they are a stage of their own and never cached. */
@@ -32,7 +30,7 @@ const STAGES: Readonly<Record<NamedStage, (context: StageContext) => Promise<Cou
   builds: ({ run }) => check(run, "tools/deps/build.sh", []),
   unit: (context) => test(context, "test", { only: (name) => name !== REPOSITORY }),
   repository: (context) => test(context, "test", { only: (name) => name === REPOSITORY }),
-  smoke: ({ run }) => scenarios(run, "smoke"),
+  smoke: ({ run }) => runScenarios(run, "smoke"),
   mutants: (context) => test(context, "mutants"),
   "daily-seeds": (context) => test(context, "simulate-daily"),
   // Short runs of the long measurements in docs/reference/measurements.md.
@@ -41,9 +39,9 @@ const STAGES: Readonly<Record<NamedStage, (context: StageContext) => Promise<Cou
   machines: (context) => test(context, "test-machines", { parallel: 1 }),
   // Two emulated machines without Kubernetes.
   vm: ({ run }) =>
-    scenarios(run, "vm/machines", { CLUSTER_OS_VM_NODES: "2", CLUSTER_OS_VM_PART: "machines" }),
-  lab: ({ run }) => scenarios(run, "lab"),
-  resilience: ({ run }) => scenarios(run, "resilience"),
+    runScenarios(run, "vm/machines", { CLUSTER_OS_VM_NODES: "2", CLUSTER_OS_VM_PART: "machines" }),
+  lab: ({ run }) => runScenarios(run, "lab"),
+  resilience: ({ run }) => runScenarios(run, "resilience"),
   // The inputs of the subjects image, usb and netboot.
   images: ({ run }) => check(run, "make", ["image", "usb"]),
   // The input of usb/disks.
@@ -52,9 +50,8 @@ const STAGES: Readonly<Record<NamedStage, (context: StageContext) => Promise<Cou
   "arm64-image": ({ run }) => check(run, "make", ["image", "ARCH=arm64"]),
 };
 
-export function runStage(name: StageName, context: StageContext): Promise<Counts> {
-  if (!isScenarios(name)) return STAGES[name](context);
-  return scenarios(context.run, name.slice("scenarios:".length), context.scenarioEnv);
+export function runStage(name: NamedStage, context: StageContext): Promise<Counts> {
+  return STAGES[name](context);
 }
 
 /** A check counts as one test. */
@@ -102,16 +99,37 @@ async function test(
   return countsOf(files, exitCode);
 }
 
-async function scenarios(
+const E2E = join(root, "e2e");
+const RUN_SCENARIOS = ["--conditions=@cluster-os/source", "run.ts"];
+
+/** The selected scenarios, with their drivers and needs. */
+export async function listScenarios(
+  selectors: readonly string[],
+  env: Readonly<Record<string, string>>,
+): Promise<readonly Check[]> {
+  if (selectors.length === 0) return [];
+  const { failed, stdout, stderr } = await execa(
+    process.execPath,
+    [...RUN_SCENARIOS, ...selectors, "--list"],
+    { cwd: E2E, env: { ...toolEnv, ...env }, reject: false },
+  );
+  if (failed) throw new UsageError(stderr);
+  if (stderr !== "") console.log(stderr);
+  return (JSON.parse(stdout) as Check[]).map((one) => ({ ...one, needs: ["builds", ...one.needs] }));
+}
+
+export async function runScenarios(
   run: Run,
   selector: string,
   env: Readonly<Record<string, string>> = {},
+  mochaOptions: readonly string[] = [],
 ): Promise<Counts> {
-  const cwd = join(root, "e2e");
-  const file = join(cwd, "dist/test-results.json");
+  const file = join(E2E, "dist/test-results.json");
   rmSync(file, { force: true });
-  const args = ["--conditions=@cluster-os/source", "run.ts", selector];
-  const exitCode = await run(process.execPath, args, { cwd, env });
-  const wasRejected = exitCode === 2 && !existsSync(file);
-  return wasRejected ? oneFailed(`e2e/run.ts has no selector "${selector}"`) : countsOf([file], exitCode);
+  const exitCode = await run(process.execPath, [...RUN_SCENARIOS, selector, ...mochaOptions], {
+    cwd: E2E,
+    env,
+  });
+  // --grep may select tests in only some of the scenarios.
+  return mochaOptions.length > 0 && isEmptyRun(file) ? sum([]) : countsOf([file], exitCode);
 }
