@@ -1,7 +1,7 @@
 import { DoctorReport, type DoctorFinding } from "@cluster-os/api";
-import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { clusterOs } from "./cluster-os.ts";
+import { waitFor } from "./scenario.ts";
 
 /** Returns the findings of `cluster-os doctor` on a machine. */
 export async function examine(machine: string): Promise<readonly DoctorFinding[]> {

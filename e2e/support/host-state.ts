@@ -39,9 +39,11 @@ export async function hostState(): Promise<HostState> {
 /** Lists all processes in the machines whose init processes have these PIDs. */
 export async function processesInside(leaders: readonly number[]): Promise<readonly ProcessRef[]> {
   const namespaces = new Set(await Promise.all(leaders.map((pid) => processNamespace(pid))));
+  // An emulator may run in the host's namespace.
+  namespaces.delete(await processNamespace(process.pid));
   const refs = await Promise.all(
     (await pids()).map(async (pid) => {
-      const inside = namespaces.has(await processNamespace(pid));
+      const inside = leaders.includes(pid) || namespaces.has(await processNamespace(pid));
       const startTicks = inside ? await startTicksOf(pid) : undefined;
       return startTicks === undefined ? [] : [{ pid, startTicks }];
     }),

@@ -49,7 +49,7 @@ export async function reachHub(lab: Lab, machine: Machine, timeoutMs = 5 * MINUT
     await laptop.run([...curl, "--cacert", caFile, `https://${address}/hub/health`]);
   };
   await eventually(`the hub at ${machine.name}`, check, timeoutMs);
-  return { url: `https://${address}`, caFile, client: new JupyterClient(laptop, caFile) };
+  return { url: `https://${address}`, caFile, client: new JupyterClient(laptop, caFile, machine.slowness) };
 }
 
 export function newPassword(): string {

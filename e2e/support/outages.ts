@@ -38,7 +38,8 @@ export async function repeatAfterOutage<T>(lab: Lab, attempt: (isRepeat: boolean
         console.log(`        (repeating after an outage of the API: ${describeError(error)})`);
       }
       const deadline = performance.now() + currentCluster().outageMs;
-      while (performance.now() < Math.min(lastOutage + RECOVERY_MS, deadline)) await delay(PAUSE_MS);
+      while (performance.now() < Math.min(lastOutage + RECOVERY_MS * currentCluster().slowness, deadline))
+        await delay(PAUSE_MS);
     }
   } finally {
     finished.abort();

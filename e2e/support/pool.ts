@@ -3,11 +3,23 @@ import { expect } from "chai";
 import { kubectl, must } from "./cluster-os.ts";
 import type { LabNode } from "./machines.ts";
 import { eventually, MINUTE_MS } from "./scenario.ts";
+import { withController } from "./slurm.ts";
 
 export async function totalMib(machine: Machine): Promise<number> {
   return Math.floor(
     Number(/MemTotal:\s+(\d+)/.exec(await machine.run(["cat", "/proc/meminfo"]))?.[1]) / 1024,
   );
+}
+
+/** The memory that SLURM has for the node's jobs and loans. */
+export async function poolMib({ name, machine }: LabNode): Promise<number> {
+  const sinfo = ["sinfo", "--noheader", `--nodes=${name}`, "--format=%m"];
+  return Number.parseInt(await withController(() => machine.run(sinfo)));
+}
+
+/** A size that fits into the node's pool once, but not twice. A guest reserves so much that 60% of its memory would not fit. */
+export async function largeShareMib(node: LabNode): Promise<number> {
+  return Math.floor(Math.min(0.6 * (await totalMib(node.machine)), 0.8 * (await poolMib(node))));
 }
 
 /** Creates a sleeping pod that the scheduler may place only on `node`. */

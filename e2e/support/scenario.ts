@@ -2,6 +2,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { Cluster, type ClusterSpec } from "@cluster-os/lab-cluster";
 import { describeError } from "@cluster-os/std";
+import { waitFor as waitUnscaled } from "@cluster-os/std/drivers";
 import type { Declaration } from "../declaration.ts";
 import { currentCluster, LAB, useCluster } from "./cluster-os.ts";
 
@@ -88,3 +89,7 @@ export async function saveJournals(scenario: string): Promise<void> {
 export const timed: Cluster["timed"] = (...args) => currentCluster().timed(...args);
 export const eventually: Cluster["eventually"] = (...args) => currentCluster().eventually(...args);
 export const waitForValue: Cluster["waitForValue"] = (...args) => currentCluster().waitForValue(...args);
+
+/** For a wait with its own limit and pace, which only the driver lengthens. */
+export const waitFor: typeof waitUnscaled = (check, options) =>
+  waitUnscaled(check, { ...options, timeoutMs: options.timeoutMs * currentCluster().slowness });

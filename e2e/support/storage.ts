@@ -6,10 +6,11 @@ import {
   type SharedFilesystemObject,
   type SharedFilesystemStatus,
 } from "@cluster-os/api";
-import type { Machine } from "@cluster-os/lab";
+import type { ExecResult, Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { kubectlJson } from "./cluster-os.ts";
 import type { LabNode } from "./machines.ts";
+import { eventually } from "./scenario.ts";
 
 export async function storageStatus(): Promise<SharedFilesystemStatus> {
   return (await kubectlJson<SharedFilesystemObject>("get", "sharedfilesystem", "default")).status ?? {};
@@ -36,7 +37,9 @@ export async function queryCeph<T>(nodes: readonly LabNode[], ...command: readon
   for (const { machine, name } of nodes) {
     if ((await storageReport(machine)).monitor !== "InQuorum") continue;
     const ceph = ["ceph", `--conf=${STORAGE_STATE_DIRECTORY}/ceph.conf`, `--name=client.admin.${name}`];
-    return JSON.parse(await machine.run(["timeout", "30", ...ceph, ...command, "--format=json"])) as T;
+    return JSON.parse(
+      await machine.run(["timeout", String(30 * machine.slowness), ...ceph, ...command, "--format=json"]),
+    ) as T;
   }
   return expect.fail("none of the nodes has a monitor in the quorum");
 }
@@ -54,4 +57,15 @@ export async function metadataNode(nodes: readonly LabNode[]): Promise<LabNode> 
   const { filesystems } = await queryCeph<FilesystemDump>(nodes, "fs", "dump");
   const active = Object.values(filesystems[0]?.mdsmap.info ?? {}).find(({ state }) => state === "up:active");
   return nodes.find(({ name }) => active?.name.endsWith(name)) ?? expect.fail("no metadata server is active");
+}
+
+/** Appends 60 MiB to a file until a quota stops it. The kernel's client learns a directory's size some seconds late. */
+export function expectQuotaStops(
+  file: string,
+  shell: (script: string) => Promise<ExecResult>,
+): Promise<void> {
+  const append = `dd if=/dev/zero of=${file} bs=1M count=60 oflag=append conv=notrunc,fsync`;
+  return eventually("the quota", async () =>
+    expect((await shell(append)).stderr).to.include("Disk quota exceeded"),
+  );
 }

@@ -41,7 +41,7 @@ export async function ssh(lab: Lab, user: string, machine: Machine, script: stri
   const address = (await machine.lanAddress()) ?? expect.fail(`${machine.name} has no LAN address`);
   const options = [
     "BatchMode=yes",
-    "ConnectTimeout=20",
+    `ConnectTimeout=${20 * machine.slowness}`,
     "IdentitiesOnly=yes",
     "StrictHostKeyChecking=accept-new",
     "UserKnownHostsFile=known_hosts",

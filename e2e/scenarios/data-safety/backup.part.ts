@@ -8,7 +8,7 @@ const FILES = "/shared/backup-part";
 const DETACH = `losetup --noheadings --output NAME --associated ${IMAGE} | xargs -r losetup --detach`;
 const KUBECTL = "kubectl --kubeconfig=/etc/kubernetes/admin.conf --namespace=kube-system";
 
-/** All lab machines see the loop device, and one of them serves it, so at least one of the two servers uses the mesh. */
+/** One machine serves the loop device, so at least one of the two servers uses the mesh. */
 export function backupToDisk(lab: Lab): void {
   describe("a backup to a disk", function () {
     this.timeout(10 * MINUTE_MS);
@@ -19,7 +19,9 @@ export function backupToDisk(lab: Lab): void {
     async function sh(script: string, index = 0): Promise<string> {
       const machine = (await lab.machines())[index] ?? expect.fail("the lab needs three machines");
       return (
-        await machine.run(["sh", "-ec", script], { signal: AbortSignal.timeout(6 * MINUTE_MS) })
+        await machine.run(["sh", "-ec", script], {
+          signal: AbortSignal.timeout(6 * MINUTE_MS * machine.slowness),
+        })
       ).trim();
     }
     const failure = (command: string): Promise<string> => sh(`! cluster-os backup ${command} 2>&1`);

@@ -52,6 +52,8 @@ async function startLoop(machine: Machine, user: string, options = "") {
     async awaitMore(count: number): Promise<void> {
       const goal = (await printed()).length + count;
       await timed(`${count} more IDs for ${user}`, async () => (await printed()).length >= goal);
+      // The test reads them after a power cut.
+      await machine.run(["sync", output]);
     },
     /** Lets the current sbatch finish, and returns all printed IDs. */
     async stop(): Promise<number[]> {

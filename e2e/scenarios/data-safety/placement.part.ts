@@ -27,7 +27,7 @@ async function smallestAndLargest(lab: Lab): Promise<readonly [SizedNode, SizedN
 
 function runCeph({ machine, name }: LabNode, ...command: readonly string[]): Promise<string> {
   const login = [`--conf=${STORAGE_STATE_DIRECTORY}/ceph.conf`, `--name=client.admin.${name}`];
-  return machine.run(["timeout", "30", "ceph", ...login, ...command]);
+  return machine.run(["timeout", String(30 * machine.slowness), "ceph", ...login, ...command]);
 }
 
 async function expectThreeCopies(node: LabNode): Promise<void> {

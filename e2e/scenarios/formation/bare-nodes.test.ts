@@ -1,5 +1,5 @@
 import { ClusterStatus, MemberList } from "@cluster-os/api";
-import { systemRng, waitFor } from "@cluster-os/std/drivers";
+import { systemRng } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { clusterOs, must } from "../../support/cluster-os.ts";
 import { expectServiceAcrossNodes } from "../../support/greeter.ts";
@@ -13,7 +13,7 @@ import {
   meshAddressOf,
   nodeNameOf,
 } from "../../support/nodes.ts";
-import { keepJournalsIfFailed, MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
+import { keepJournalsIfFailed, MINUTE_MS, scenario, tearDownLab, waitFor } from "../../support/scenario.ts";
 import { expectCleanTeardown } from "../../support/teardown.ts";
 import { describeFirewall } from "./firewall.part.ts";
 import { describeLaterMachine } from "./later-machine.part.ts";
@@ -236,6 +236,10 @@ describe("bare nodes become a cluster", function () {
   });
 
   describe("down", () => {
+    before(function () {
+      if (cluster.spec.reuse) this.skip();
+    });
+
     before(keepJournalsIfFailed);
 
     it("leaves nothing: no process, mount, namespace, link, cgroup or loop device", async () => {

@@ -1,5 +1,4 @@
 import { FirewallReport } from "@cluster-os/api";
-import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { must } from "../../support/cluster-os.ts";
 import {
@@ -9,6 +8,7 @@ import {
   isReachable,
   meshAddressOf,
 } from "../../support/firewall.ts";
+import { waitFor } from "../../support/scenario.ts";
 
 const PORT = 5000;
 const MINUTE_MS = 60_000;

@@ -37,7 +37,7 @@ export function browser(cluster: JupyterCluster): void {
   async function open(trustsCa: boolean): Promise<void> {
     const options = { viewport: { width: 1200, height: 720 }, ignoreHTTPSErrors: !trustsCa };
     page = (await chromium?.newPage(options)) ?? expect.fail("Chromium has not started");
-    page.setDefaultTimeout(4 * MINUTE_MS);
+    page.setDefaultTimeout(4 * MINUTE_MS * cluster.slowness);
     // JupyterLab prompts before a page with an unsaved notebook is left.
     page.on("dialog", (dialog) => void dialog.accept());
     await page.goto(FRONT_DOOR_URL);

@@ -1,12 +1,11 @@
 import { findCondition } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
 import { renderTest } from "@cluster-os/tools/chart";
-import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
 import { machinesByRole, machineOf, readySince, type MachinesByRole } from "../../support/machines.ts";
 import { allReady, clusterNodes, isReady, nodeNameOf } from "../../support/nodes.ts";
-import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
+import { MINUTE_MS, scenario, tearDownLab, timed, waitFor } from "../../support/scenario.ts";
 import { steal, type Thief } from "../../support/stolen.ts";
 
 const DEPLOYMENT = "deployment/clusternode-operator";

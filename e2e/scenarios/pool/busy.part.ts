@@ -29,7 +29,7 @@ export function busyCores(lab: Lab): void {
         for (const machine of machines)
           await machine.run([
             "timeout",
-            "30",
+            String(30 * machine.slowness),
             "dd",
             "if=/dev/zero",
             "of=/home/ada/busy",

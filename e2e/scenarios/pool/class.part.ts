@@ -2,6 +2,8 @@ import type { Lab } from "@cluster-os/lab";
 import type { HubUser } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
 import { addHubUser, reachHub } from "../../support/jupyter.ts";
+import { labNodes } from "../../support/machines.ts";
+import { poolMib } from "../../support/pool.ts";
 import { eventually } from "../../support/scenario.ts";
 import { uniqueName } from "../../support/users.ts";
 
@@ -13,7 +15,7 @@ export function schoolClass(lab: Lab): void {
   const students: HubUser[] = [];
   after(() => Promise.all(students.map((student) => student.stop())));
 
-  it(`${STUDENTS} notebooks of 512 MiB run a cell, each on its owner's loan, and a job still runs`, async () => {
+  it(`up to ${STUDENTS} notebooks of 512 MiB run a cell, each on its owner's loan, and a job still runs`, async () => {
     const machine = await lab.machine(1);
     const hub = await reachHub(lab, machine);
     const seat = async (): Promise<void> => {
@@ -22,7 +24,15 @@ export function schoolClass(lab: Lab): void {
       await student.start("pod", { memory: "512Mi" });
       expect(await student.runCell("print(6 * 7)")).to.equal("42\n");
     };
-    while (students.length < STUDENTS) await Promise.all(Array.from({ length: AT_ONCE }, seat));
+    // Each node keeps room for the job.
+    const pools = await Promise.all((await labNodes(lab)).map(poolMib));
+    const seats = Math.min(
+      STUDENTS,
+      pools.reduce((sum, mib) => sum + Math.floor((mib - 1024) / 512), 0),
+    );
+    expect(seats, "the notebooks that fit").to.be.at.least(AT_ONCE);
+    while (students.length < seats)
+      await Promise.all(Array.from({ length: Math.min(AT_ONCE, seats - students.length) }, seat));
     await eventually("the loans", async () => {
       const loans = await machine.run([
         "squeue",

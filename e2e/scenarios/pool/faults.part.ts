@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { kubectl } from "../../support/cluster-os.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
 import { allReady } from "../../support/nodes.ts";
-import { createPod, loansOn, podPhase, totalMib, waitForPod } from "../../support/pool.ts";
+import { createPod, largeShareMib, loansOn, podPhase, waitForPod } from "../../support/pool.ts";
 import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { isFailoverReady } from "../../support/slurm-state.ts";
 import { jobState, slurmCluster, submit } from "../../support/slurm.ts";
@@ -12,7 +12,7 @@ import { uniqueName } from "../../support/users.ts";
 
 const MARKER = "/root/rival-ran";
 
-/** A pod has 60% of the controller's node, and a job of the same size waits. No fault may let that job run. */
+/** A pod has most of the controller's node, and a job of the same size waits. No fault may let that job run. */
 export function faults(lab: Lab): void {
   let node: LabNode;
   let rival: string;
@@ -42,7 +42,7 @@ export function faults(lab: Lab): void {
     await timed("SLURM is ready for a failover", isFailoverReady);
     const name = await controller();
     node = (await labNodes(lab)).find((one) => one.name === name) ?? expect.fail("no controller");
-    const memoryMib = Math.floor((await totalMib(node.machine)) * 0.6);
+    const memoryMib = await largeShareMib(node);
     await sh(`rm -f ${MARKER}`);
     await createPod("holder", node, memoryMib);
     await waitForPod("holder");
@@ -53,7 +53,7 @@ export function faults(lab: Lab): void {
       `--nodelist=${node.name}`,
       `--job-name=${jobName}`,
       `--mem=${memoryMib}M`,
-      `--wrap=touch ${MARKER}`,
+      `--wrap=touch ${MARKER}; sync ${MARKER}`,
     );
     // A failover loses a job that slurmctld has not saved yet.
     await eventually("the job is saved", () =>

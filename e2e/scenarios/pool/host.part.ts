@@ -56,7 +56,8 @@ export function hostLimits(lab: Lab): void {
       expect(await session(share)).to.equal("4\n");
       // The lab's nodes share one host's memory, so the test lowers the limit. The next login restores it.
       const [ready, lowered] = ["/tmp/pool-session-ready", "/tmp/pool-session-lowered"];
-      const until = (file: string): string => `timeout 60 sh -c 'until [ -e ${file} ]; do sleep 0.2; done'`;
+      const until = (file: string): string =>
+        `timeout ${60 * node.machine.slowness} sh -c 'until [ -e ${file} ]; do sleep 0.2; done'`;
       const greedy = `echo 'python3 -c "bytes([1]) * (600 << 20)"; echo status $?' | bash --login -i 2>&1`;
       try {
         const [output] = await Promise.all([

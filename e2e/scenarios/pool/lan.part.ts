@@ -63,7 +63,7 @@ export function lanAddresses(lab: Lab): void {
       await login.machine.run(["sh", "-ec", `umask 022; cat >${VENV}/cluster.py`], {
         stdin: createReadStream(join(DASK, "cluster.py")),
       });
-      const script = `cd ${VENV} && timeout 140 ${VENV}/bin/python cluster.py ${compute.name}`;
+      const script = `cd ${VENV} && timeout ${140 * login.machine.slowness} ${VENV}/bin/python cluster.py ${compute.name}`;
       const { stdout, stderr } = await runAs(login.machine, "ada", script);
       const worker = await compute.machine.exec(["sh", "-c", `cat ${VENV}/slurm-*.out`]);
       expect(stdout.trim().replace(/:\d+ /, " "), `${stderr}\n${worker.stdout}`).to.equal(

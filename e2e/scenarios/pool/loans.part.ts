@@ -2,7 +2,7 @@ import type { Lab } from "@cluster-os/lab";
 import { expect } from "chai";
 import { kubectl } from "../../support/cluster-os.ts";
 import { labNodes, type LabNode } from "../../support/machines.ts";
-import { createPod, loansOn, podPhase, totalMib, waitForPod } from "../../support/pool.ts";
+import { createPod, largeShareMib, loansOn, podPhase, totalMib, waitForPod } from "../../support/pool.ts";
 import { eventually, timed } from "../../support/scenario.ts";
 import { jobState, onMachine, submit } from "../../support/slurm.ts";
 
@@ -20,7 +20,7 @@ export function loans(lab: Lab): void {
   before(async () => {
     node = (await labNodes(lab))[0] ?? expect.fail("the lab has no node");
     memoryMib = await totalMib(node.machine);
-    largeMib = Math.floor(memoryMib * 0.6);
+    largeMib = await largeShareMib(node);
   });
 
   after(async () => {
@@ -41,7 +41,7 @@ export function loans(lab: Lab): void {
     expect(Number.parseInt(memory)).to.be.within(share * 0.87, share);
   });
 
-  it("a pod with 60% of the memory starts as its owner's loan, and a job of that size waits for it", async () => {
+  it("a pod with most of the memory starts as its owner's loan, and a job of that size waits for it", async () => {
     await createPod("first", node, largeMib, {
       securityContext: { runAsUser: Number(await run("id", "--user", "ada")) },
     });

@@ -4,6 +4,8 @@ import type { HubUser } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
 import { kubectl, must } from "../../support/cluster-os.ts";
 import { NAMESPACE_FLAG, newPassword, reachHub } from "../../support/jupyter.ts";
+import { labNodes } from "../../support/machines.ts";
+import { largeShareMib } from "../../support/pool.ts";
 import { eventually, MINUTE_MS } from "../../support/scenario.ts";
 import { uniqueName } from "../../support/users.ts";
 
@@ -62,9 +64,10 @@ export function notebooks(lab: Lab): void {
     });
 
     it("a job has the chosen size, and survives an oversized cell", async () => {
-      await ada.start("slurm", { ...SIZE, cpus: 2 });
+      const cpus = Math.min(2, Number(await (await lab.machine(1)).run(["nproc"])));
+      await ada.start("slurm", { ...SIZE, cpus });
       const squeue = ["squeue", "--noheader", "--user=ada", "--name=jupyter", "--format=%C %m %l"];
-      expect(await (await lab.machine(1)).run(squeue)).to.include("2 768M 30:00");
+      expect(await (await lab.machine(1)).run(squeue)).to.include(`${cpus} 768M 30:00`);
       await expectOnlyKernelKilled(ada);
     });
   });
@@ -76,7 +79,7 @@ export function notebooks(lab: Lab): void {
     );
   });
 
-  it("a user's quota admits a pod of 60% of a node, but not of two nodes", async () => {
+  it("a user's quota admits a pod of most of a node, but not of two nodes", async () => {
     const namespace = `--namespace=${userNamespace("grace")}`;
     const limitOf = (requests: object): Promise<string> => {
       const containers = [{ name: "sized", image: "registry.local/pause:3.10.1", resources: { requests } }];
@@ -96,7 +99,9 @@ export function notebooks(lab: Lab): void {
         MINUTE_MS,
       );
       expect(await limitOf({})).to.equal("512Mi");
-      expect(await limitOf(ofNode(0.6))).to.equal(ofNode(0.6).memory);
+      const node = (await labNodes(lab))[0] ?? expect.fail("the lab has no node");
+      const memory = `${Math.floor((await largeShareMib(node)) / 1024)}Gi`;
+      expect(await limitOf({ memory })).to.equal(memory);
     } finally {
       await must(["kubeconfig", "--user", "grace", "--revoke"]);
     }

@@ -5,9 +5,9 @@ import { waitForValue, timed } from "../../support/scenario.ts";
 import type { SmokeCluster } from "./cluster.ts";
 
 export function formation(cluster: SmokeCluster): void {
-  it("forms a cluster of three servers and a worker", async () => {
+  it("forms a cluster with three servers", async () => {
     await timed("all Ready", () => allReady(cluster.size));
-    const { servers } = await machinesByRole(cluster.lab);
+    const { servers } = cluster.hasWorker ? await machinesByRole(cluster.lab) : { servers: cluster.machines };
     const names = await Promise.all(servers.map(({ number }) => nodeNameOf(number)));
     expect(names).to.have.length(3);
     const { number } = servers[0] ?? expect.fail("no server");
@@ -18,6 +18,6 @@ export function formation(cluster: SmokeCluster): void {
   it("runs an MPI job with one rank on each node", () => {
     const hosts = [...cluster.upOutput.matchAll(/^rank \d on (\S+)$/gm)].map(([, host]) => host);
     expect(hosts).to.have.members(cluster.nodes.map(({ name }) => name));
-    expect(cluster.upOutput).to.match(/^sum 6$/m);
+    expect(cluster.upOutput).to.match(cluster.hasWorker ? /^sum 6$/m : /^sum 3$/m);
   });
 }

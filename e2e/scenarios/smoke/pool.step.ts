@@ -1,16 +1,15 @@
 import { expect } from "chai";
 import { kubectl } from "../../support/cluster-os.ts";
-import { createPod, loansOn, totalMib, waitForPod } from "../../support/pool.ts";
+import { createPod, largeShareMib, loansOn, waitForPod } from "../../support/pool.ts";
 import { eventually, timed } from "../../support/scenario.ts";
 import { jobState, submitOnce } from "../../support/slurm.ts";
 import type { SmokeCluster } from "./cluster.ts";
 
 export function pool(cluster: SmokeCluster): void {
-  it("a pod borrows 60% of a node, and a job of the whole node runs after it", async () => {
+  it("a pod borrows most of a node, and a job of the whole node runs after it", async () => {
     const node = cluster.first;
     const { machine } = node;
-    const memoryMib = await totalMib(machine);
-    await createPod("borrower", node, Math.floor(memoryMib * 0.6));
+    await createPod("borrower", node, await largeShareMib(node));
     await waitForPod("borrower");
     await eventually("its loan", async () =>
       expect(await loansOn(node, "%T %k")).to.include("SUSPENDED pod default/borrower"),

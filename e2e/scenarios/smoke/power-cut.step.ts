@@ -25,10 +25,17 @@ export function powerCut(cluster: SmokeCluster): void {
   let running = "";
 
   before("the server with SLURM's controller loses power", async () => {
-    worker = cluster.node(await nodeNameOf((await machinesByRole(cluster.lab)).worker.number));
+    // Among three nodes, a server runs the jobs.
+    worker = cluster.hasWorker
+      ? cluster.node(await nodeNameOf((await machinesByRole(cluster.lab)).worker.number))
+      : cluster.first;
     cluster.failed = await controllerOnServer(cluster, worker);
     held = await submitOnce(worker.machine, "--hold", `--nodelist=${worker.name}`, "--wrap=true");
-    running = await submitOnce(worker.machine, `--nodelist=${worker.name}`, "--wrap=sleep 900");
+    running = await submitOnce(
+      worker.machine,
+      `--nodelist=${worker.name}`,
+      `--wrap=sleep ${900 * cluster.slowness}`,
+    );
     await timed("a job runs", async () => (await jobState(worker.machine, running)) === "RUNNING");
     await timed("the shared files have all their replicas", isRedundant);
     await timed("the job's start is saved, and both replicas have that", async () => {
@@ -64,7 +71,8 @@ export function powerCut(cluster: SmokeCluster): void {
     });
   });
 
-  it("the worker replaces the failed voter", async () => {
+  it("the worker replaces the failed voter", async function () {
+    if (!cluster.hasWorker) this.skip();
     await timed("three voters again", async () => {
       const voters = await etcdVoters(server().number);
       return voters.length === 3 && voters.includes(worker.name) && !voters.includes(cluster.failed.name);

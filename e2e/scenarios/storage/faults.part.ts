@@ -1,10 +1,10 @@
-import { findCondition, STORAGE_LABEL } from "@cluster-os/api";
+import { findCondition, STORAGE_LABEL, STORAGE_MOUNT_POINT } from "@cluster-os/api";
 import { expect } from "chai";
 import { namesOf } from "../../support/cluster-os.ts";
 import { signalProgram, thaw } from "../../support/programs.ts";
 import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { SlurmUse } from "../../support/slurm-use.ts";
-import { queryCeph, metadataNode, storageStatus } from "../../support/storage.ts";
+import { metadataNode, queryCeph, storageReport, storageStatus } from "../../support/storage.ts";
 import { addUser, laptopKey, runAs, ssh, uniqueName } from "../../support/users.ts";
 import type { StorageCluster } from "./cluster.ts";
 import { expectFile, writeFile } from "./files.ts";
@@ -12,6 +12,7 @@ import { WriteStream } from "./write-stream.ts";
 
 /** Several times the deadline at which slurmctld is fenced. */
 const STALL_MS = 90_000;
+const MOUNT_HELPER = "/usr/sbin/mount.ceph";
 
 export function faults(cluster: StorageCluster): void {
   const { lab } = cluster;
@@ -38,6 +39,7 @@ export function faults(cluster: StorageCluster): void {
     await addUser(lab, user, cluster.machines);
     await ssh(lab, user, machine, "echo saved | dd of=notes conv=fsync status=none && sync .");
     await everywhere("systemctl", "mask", "kubelet");
+    await everywhere("sync", "/etc/systemd/system");
     try {
       await Promise.all(cluster.machines.map((one) => one.kill()));
       await Promise.all(cluster.machines.map((one) => one.start()));
@@ -108,10 +110,15 @@ export function faults(cluster: StorageCluster): void {
     const [other, broken] = cluster.three(await metadataNode(cluster.nodes));
     const user = uniqueName("unmounted");
     await addUser(lab, user, [broken.machine]);
+    const usesKernel = (await storageReport(broken.machine)).mount.client === "kernel";
     const client = "cluster-os-ceph-fuse@.service";
     await broken.machine.run(["systemctl", "mask", "--runtime", client]);
     try {
       await broken.machine.run(["systemctl", "stop", "cluster-os-ceph-fuse@*"]);
+      if (usesKernel) {
+        await broken.machine.run(["mount", "--bind", "/usr/bin/false", MOUNT_HELPER]);
+        await broken.machine.run(["umount", "--lazy", STORAGE_MOUNT_POINT]);
+      }
       await timed("no label", async () => !(await labelled()).includes(broken.name), 4 * MINUTE_MS);
       await eventually("drained", async () => {
         const drained = await other.machine.run(["sinfo", "--noheader", "--states=drain", "--format=%N"]);
@@ -121,6 +128,7 @@ export function faults(cluster: StorageCluster): void {
         expect((await runAs(broken.machine, user, `touch ${path}`)).exitCode, path).not.to.equal(0);
     } finally {
       await broken.machine.run(["systemctl", "unmask", "--runtime", client]);
+      if (usesKernel) await broken.machine.run(["umount", "--lazy", MOUNT_HELPER]);
     }
     await expectFile([broken.machine], await writeFile(other.machine));
   });

@@ -1,6 +1,7 @@
 import { expect } from "chai";
 import { clusterOs, must } from "../../support/cluster-os.ts";
 import { eventually } from "../../support/scenario.ts";
+import { expectQuotaStops } from "../../support/storage.ts";
 import { addUser, expectJobFromNewDirectory, runAs, ssh, uniqueName } from "../../support/users.ts";
 import type { StorageCluster } from "./cluster.ts";
 
@@ -22,10 +23,7 @@ export function homes(cluster: StorageCluster): void {
     const [{ machine }] = cluster.three();
     const user = uniqueName("quota");
     await addUser(lab, user, [machine], "--home-quota", "20Mi");
-    const write = "dd if=/dev/zero of=big bs=1M count=60 conv=fsync";
-    await eventually("the quota", async () => {
-      expect((await runAs(machine, user, `rm -f big; ${write}`)).stderr).to.include("Disk quota exceeded");
-    });
+    await expectQuotaStops("big", (script) => runAs(machine, user, script));
     const lift = await runAs(machine, user, "setfattr --name=ceph.quota.max_bytes --value=0 .");
     expect(lift.stderr).to.match(/Permission denied|not permitted/);
     await eventually("room after rm", async () => {

@@ -1,9 +1,8 @@
-import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { clusterOs, must, patch } from "../../support/cluster-os.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { signalProgram, thaw } from "../../support/programs.ts";
-import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, timed, waitFor } from "../../support/scenario.ts";
 import { queryCeph, metadataNode, storageReport, storageStatus } from "../../support/storage.ts";
 import type { StorageCluster } from "./cluster.ts";
 import { expectFile, writeFile } from "./files.ts";
@@ -13,6 +12,9 @@ import { WriteStream } from "./write-stream.ts";
 const BLOCKED_MS = 30_000;
 
 export function membership(cluster: StorageCluster): void {
+  before(function () {
+    if (!cluster.hasRoomFor(4)) this.skip();
+  });
   beforeEach("a fourth node joins", () => cluster.growToFour());
 
   it("drain waits until Ceph can do without the node", async () => {

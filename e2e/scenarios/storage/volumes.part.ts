@@ -2,6 +2,7 @@ import { VOLUMES_DIRECTORY } from "@cluster-os/api";
 import { expect } from "chai";
 import { kubectl, patch } from "../../support/cluster-os.ts";
 import { eventually, timed } from "../../support/scenario.ts";
+import { expectQuotaStops } from "../../support/storage.ts";
 import { uniqueName } from "../../support/users.ts";
 import type { StorageCluster } from "./cluster.ts";
 import { apply, PROBE, probe, runningOn } from "./pods.ts";
@@ -55,8 +56,7 @@ export function volumes(cluster: StorageCluster): void {
 
     const volume = await kubectl("get", "pvc", name, "--output=jsonpath={.spec.volumeName}");
     const directory = `${VOLUMES_DIRECTORY}/${volume}`;
-    const fill = ["dd", "if=/dev/zero", `of=${directory}/big`, "bs=1M", "count=60", "conv=fsync"];
-    expect((await first.machine.exec(fill)).stderr).to.include("Disk quota exceeded");
+    await expectQuotaStops(`${directory}/big`, (script) => first.machine.exec(["sh", "-c", script]));
 
     await kubectl("delete", `pod/${writer}`, `pod/${reader}`, `pvc/${name}`);
     await eventually("the directory is gone", async () => {

@@ -182,7 +182,8 @@ describe("two virtual machines on a tagged VLAN", function () {
     await eventually("no report", async () => (await undoneMessage(2)) === undefined, 3 * MINUTE_MS);
   });
 
-  it("leave the host's bridge without ports when the lab goes down", async () => {
+  it("leave the host's bridge without ports when the lab goes down", async function () {
+    if (cluster.spec.reuse) this.skip();
     await cluster.down();
     expect((await execa("ip", ["-oneline", "link", "show", "master", BRIDGE])).stdout).to.equal("");
   });

@@ -1,6 +1,5 @@
-import { waitFor } from "@cluster-os/std/drivers";
 import { create, kubectl, kubectlJson } from "../cluster-os.ts";
-import { MINUTE_MS } from "../scenario.ts";
+import { MINUTE_MS, waitFor } from "../scenario.ts";
 
 /** The image of the probe program, which every node has. */
 export const PROBE_IMAGE = "registry.local/cluster-os/probe:1";
