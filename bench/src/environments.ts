@@ -9,13 +9,12 @@
  * Needs root.
  */
 import { availableParallelism, loadavg } from "node:os";
-import { Lab, labOptionsFrom } from "@cluster-os/lab";
 import { readArguments } from "@cluster-os/std/drivers";
+import { benchCluster } from "./cluster.ts";
 import { measureBuild, rebuild } from "./environments/builds.ts";
 import { readyEnvironment } from "./environments/cluster.ts";
 import { measureImports } from "./environments/imports.ts";
 import { distributionRows, HEADERS, importRows } from "./environments/rows.ts";
-import { boot } from "./jupyter/cluster.ts";
 import { markdownTable } from "./markdown.ts";
 
 const { values } = readArguments({
@@ -33,9 +32,10 @@ for (const option of ["runs", "builds"] as const) {
     throw new Error(`--${option} must be 1 or more, not "${values[option]}"`);
 }
 
-const lab = new Lab({ ...labOptionsFrom(process.env), ...(!values.running && { name: "bench" }) });
+const cluster = benchCluster({ nodes: 3, features: "environments", timeoutScale: 3, reuse: values.running });
+const { lab } = cluster;
 try {
-  if (!values.running) await boot(lab, "environments");
+  if (!values.running) await cluster.boot();
   const machine = await lab.machine(1);
   const { file, prefix, size } = await readyEnvironment(machine, values.environment);
   const imports = await measureImports(machine, prefix, values.module, Number(values.runs));
@@ -51,5 +51,5 @@ try {
   const outcome = digest === first.digest ? "the same digest" : `${digest} instead of`;
   console.log(`From the same lock, another node built ${outcome} ${first.digest}.`);
 } finally {
-  if (!values.keep && !values.running) await lab.down();
+  if (!values.keep) await cluster.down();
 }

@@ -7,16 +7,13 @@
  * unless --keep is set.
  */
 import { availableParallelism, loadavg } from "node:os";
-import { join } from "node:path";
-import { Lab } from "@cluster-os/lab";
 import { delay, readArguments } from "@cluster-os/std/drivers";
-import { execa } from "execa";
+import { benchCluster } from "./cluster.ts";
 import { daemonRows, type Daemon } from "./daemons.ts";
 import { markdownTable } from "./markdown.ts";
 import { usageOf } from "./observe-daemons.ts";
 import { parseSteps, stepRows } from "./steps.ts";
 
-const NAME = "bench";
 const UNITS = [
   "cluster-os-bootstrap",
   "cluster-os-node-agent",
@@ -34,10 +31,10 @@ const { values } = readArguments({
 const nodes = Number(values.nodes);
 const idleS = Number(values.rest);
 
-const lab = new Lab({ name: NAME });
-await lab.down();
+const cluster = benchCluster({ nodes });
+const { lab } = cluster;
 try {
-  const output = await up();
+  const output = await cluster.boot();
   const daemons = await measureIdle();
   const load = loadavg()[0]?.toFixed(1) ?? "?";
   console.log(`${nodes} machines in the lab, ${availableParallelism()} cores, load ${load} at the end\n`);
@@ -52,20 +49,6 @@ try {
   );
 } finally {
   if (!values.keep) await lab.down();
-}
-
-async function up(): Promise<string> {
-  const root = join(import.meta.dirname, "../..");
-  const { stdout } = await execa("cluster-os", ["up", "--features", "none", "--nodes", String(nodes)], {
-    cwd: root,
-    env: { CLUSTER_OS_LAB: NAME },
-    preferLocal: true,
-    localDir: root,
-    stdin: "ignore",
-    stdout: ["pipe", process.stderr],
-    stderr: "inherit",
-  });
-  return stdout;
 }
 
 /** Samples each daemon twice, `idleS` seconds apart, while the cluster is idle. */

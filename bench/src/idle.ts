@@ -9,12 +9,13 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { JUPYTERHUB_NAME } from "@cluster-os/api";
-import { DEFAULT_LAN, findArtifacts, Lab, labOptionsFrom } from "@cluster-os/lab";
+import { DEFAULT_LAN, findArtifacts } from "@cluster-os/lab";
+import { KUBECTL } from "@cluster-os/lab-cluster";
 import { delay, readArguments, waitFor } from "@cluster-os/std/drivers";
 import { LAST_RELEASE, releasedPackages } from "@cluster-os/tools/released-packages";
+import { benchCluster } from "./cluster.ts";
 import { measureIdle, type IdleNode } from "./idle/measure.ts";
 import { profile, totalRows } from "./idle/rows.ts";
-import { clusterOs, KUBECTL } from "./jupyter/cluster.ts";
 import { markdownTable } from "./markdown.ts";
 
 const REPOSITORY = join(import.meta.dirname, "../..");
@@ -29,7 +30,8 @@ const { values } = readArguments({
     running: { type: "boolean", default: false },
   },
 });
-const lab = new Lab(values.running ? labOptionsFrom(process.env) : { name: "bench" });
+const cluster = benchCluster({ nodes: NODES, reuse: values.running });
+const { lab } = cluster;
 
 if (values.running) {
   const nodes = await measure();
@@ -64,7 +66,7 @@ async function boot(debs?: readonly string[]): Promise<void> {
   const config = `joinKey: ${randomBytes(32).toString("base64")}\nexpect: ${NODES}\n`;
   await lab.up({ ...artifacts, ...(debs && { debs }), features, nodes: NODES, config, lan: DEFAULT_LAN });
   const startedAt = performance.now();
-  console.error(await clusterOs(lab, ["up", "--nodes", String(NODES), "--timeout", "780"]));
+  await cluster.up();
   const machine = await lab.machine(1);
   for (const [object, condition] of [
     ["sharedfilesystem/default", "Redundant"],

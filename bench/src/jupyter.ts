@@ -8,9 +8,9 @@
  * on standard error. Needs root.
  */
 import { availableParallelism, loadavg } from "node:os";
-import { Lab, labOptionsFrom } from "@cluster-os/lab";
 import { readArguments } from "@cluster-os/std/drivers";
-import { boot, logIn } from "./jupyter/cluster.ts";
+import { benchCluster } from "./cluster.ts";
+import { logIn } from "./jupyter/login.ts";
 import { hubMemoryMib } from "./jupyter/memory.ts";
 import { HEADERS, jupyterRows, type JupyterRun } from "./jupyter/rows.ts";
 import { directJobS, directPodS, throughHubS } from "./jupyter/starts.ts";
@@ -26,12 +26,13 @@ const { values } = readArguments({
 const count = Number(values.runs);
 if (!Number.isInteger(count) || count < 1) throw new Error(`--runs must be 1 or more, not "${values.runs}"`);
 
-const lab = new Lab({ ...labOptionsFrom(process.env), ...(!values.running && { name: "bench" }) });
+const cluster = benchCluster({ nodes: 3, features: "jupyter", timeoutScale: 3, reuse: values.running });
+const { lab } = cluster;
 const runs: JupyterRun[] = [];
 try {
-  if (!values.running) await boot(lab);
+  if (!values.running) await cluster.boot();
   const machine = await lab.machine(1);
-  const user = await logIn(lab, machine);
+  const user = await logIn(cluster, machine);
   // The first server reads the tree from disk and creates files in the home.
   await throughHubS(user, "pod");
   while (runs.length < count) {
@@ -43,7 +44,7 @@ try {
     console.error(`run ${runs.length} of ${count}: ${JSON.stringify(runs.at(-1))}`);
   }
 } finally {
-  if (!values.keep && !values.running) await lab.down();
+  if (!values.keep) await cluster.down();
 }
 console.log(`Lab machines, ${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)} at the end\n`);
 console.log(markdownTable(HEADERS, jupyterRows(runs)));

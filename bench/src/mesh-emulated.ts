@@ -9,26 +9,24 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Lab } from "@cluster-os/lab";
 import { readArguments, waitFor } from "@cluster-os/std/drivers";
 import { execa } from "execa";
+import { benchCluster } from "./cluster.ts";
 import { bundleMesh } from "./mesh/bundle.ts";
 
-const LAB = "bench";
 const NODE = "/usr/lib/cluster-os/bin/node";
 /** Deleted with the machine's disk. /run cannot be used, because it is mounted noexec. */
 const DIRECTORY = "/var/tmp/bench";
 const BOOT_MS = 10 * 60_000;
-const root = join(import.meta.dirname, "../..");
 
 const { values } = readArguments({
   options: { seconds: { type: "string", default: "10" }, rounds: { type: "string", default: "5" } },
 });
 
-await clusterOs("down");
+const cluster = benchCluster({ nodes: 1, capabilities: ["shipped-kernel"] });
 try {
-  await clusterOs("up", "--driver", "qemu", "--nodes", "1", "--no-wait");
-  const machine = await new Lab({ name: LAB }).machine(1);
+  await cluster.boot("--no-wait");
+  const machine = await cluster.lab.machine(1);
   const succeeds = async (...argv: readonly string[]) => (await machine.exec(argv)).exitCode === 0;
   console.error("waiting for SSH");
   await waitFor(() => succeeds("true"), { what: "SSH", timeoutMs: BOOT_MS, everyMs: 2000 });
@@ -44,7 +42,7 @@ try {
   process.stdout.write(stdout);
   process.exitCode = exitCode;
 } finally {
-  await clusterOs("down");
+  await cluster.down();
 }
 
 async function packedBench(): Promise<Uint8Array> {
@@ -55,9 +53,4 @@ async function packedBench(): Promise<Uint8Array> {
   } finally {
     await rm(directory, { recursive: true });
   }
-}
-
-async function clusterOs(...args: readonly string[]): Promise<void> {
-  const env = { CLUSTER_OS_LAB: LAB };
-  await execa("cluster-os", args, { cwd: root, env, preferLocal: true, localDir: root, stdout: "ignore" });
 }

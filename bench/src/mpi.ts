@@ -10,8 +10,8 @@
  */
 import { availableParallelism, loadavg } from "node:os";
 import { MPI_NETWORK_PATH, SlurmClusterSpecSchema } from "@cluster-os/api";
-import { Lab, labOptionsFrom } from "@cluster-os/lab";
 import { readArguments, waitFor } from "@cluster-os/std/drivers";
+import { benchCluster } from "./cluster.ts";
 import { markdownTable } from "./markdown.ts";
 import { barePingPong, compile, pingPong, type Pair } from "./mpi/ping-pong.ts";
 import { HEADERS, mpiRows, type Sample } from "./mpi/rows.ts";
@@ -33,18 +33,19 @@ const runs = Number(values.runs);
 if (!Number.isInteger(runs) || runs < 1) throw new Error(`--runs must be 1 or more, not "${values.runs}"`);
 const trials = values.try.map((text) => ({ text, settings: parseSettings(text) }));
 
-const lab = new Lab({ ...labOptionsFrom(process.env), ...(!values.running && { name: "bench" }) });
-const slurm = new SlurmLab(lab);
+const cluster = benchCluster({ nodes: 2, reuse: values.running });
+const { lab } = cluster;
+const slurm = new SlurmLab(cluster);
 const paths = new Map<string, readonly Sample[]>();
 try {
-  if (!values.running) await slurm.boot(2);
+  if (!values.running) await cluster.boot();
   const [first, second] = await lab.machines();
   if (!first || !second) throw new Error("the lab needs two machines; run: make cluster");
   await compile([first, second]);
   await comparePaths([first, second]);
   await trySettings([first, second]);
 } finally {
-  if (!values.keep && !values.running) await lab.down();
+  if (!values.keep) await cluster.down();
 }
 console.log(
   `Lab machines, ${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)} at the end, medians of ${runs} runs\n`,

@@ -6,17 +6,17 @@
  * Prints Markdown on standard output. Needs root, and the stick in dist/.
  */
 import { availableParallelism } from "node:os";
-import { Lab, labOptionsFrom } from "@cluster-os/lab";
 import { copyInstaller, Pc, Site, Stick, type Media } from "@cluster-os/lab-pc";
+import { benchCluster } from "./cluster.ts";
 import { markdownTable } from "./markdown.ts";
-import { SlurmLab } from "./slurm/lab.ts";
 
-const lab = new Lab({ ...labOptionsFrom(process.env), name: "bench" });
+const cluster = benchCluster({ nodes: 1 });
+const { lab } = cluster;
 const site = new Site("bench", { lab: lab.name });
 const pc = new Pc(site, "a", 1, "bios");
 
 try {
-  await new SlurmLab(lab).boot(1);
+  await cluster.boot();
   await site.open(1);
   const server = await lab.machine(1);
   const stick = new Stick(site);

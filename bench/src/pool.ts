@@ -6,10 +6,10 @@
  * A second machine would run on the same cores. Prints Markdown on standard output and progress on standard error. Needs root.
  */
 import { availableParallelism } from "node:os";
-import { join } from "node:path";
-import { Lab, labOptionsFrom, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
+import { KUBECTL } from "@cluster-os/lab-cluster";
 import { waitFor } from "@cluster-os/std/drivers";
-import { execa } from "execa";
+import { benchCluster } from "./cluster.ts";
 import { percentile } from "./latencies.ts";
 import { markdownTable } from "./markdown.ts";
 
@@ -24,7 +24,6 @@ start = time.monotonic()
 multiprocessing.Pool(${CPUS}).map(sum, [range(10 ** 9)] * ${CPUS}, 1)
 print(time.monotonic() - start)`,
 ];
-const KUBECTL = ["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf"];
 const STOP_SERVICES = `systemctl stop cluster-os-bootstrap cluster-os-node-agent kubelet containerd slurmd
 /usr/lib/cluster-os-lab/pods-kill
 systemctl kill --signal=STOP 'cluster-os-*.service' || true`;
@@ -76,11 +75,10 @@ function row(name: string, values: readonly number[], baseline: readonly number[
   return [name, ours.toFixed(1), theirs.toFixed(1), (ours / theirs).toFixed(2)];
 }
 
-const lab = new Lab({ ...labOptionsFrom(process.env), name: "bench" });
+const cluster = benchCluster({ nodes: 1, features: "all" });
+const { lab } = cluster;
 try {
-  const cwd = join(import.meta.dirname, "../..");
-  const options = { cwd, preferLocal: true, env: { CLUSTER_OS_LAB: lab.name } };
-  await execa("cluster-os", ["up", "--nodes", "1", "--features", "all"], options);
+  await cluster.boot();
   const machine = await lab.machine(1);
   const isHubReady = () => machine.run([...KUBECTL, "wait", "jupyterhub/default", "--for=condition=Ready"]);
   await waitFor(isHubReady, { what: "JupyterHub", timeoutMs: 900_000, everyMs: 5000 });

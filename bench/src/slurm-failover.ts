@@ -13,8 +13,9 @@
  */
 import { availableParallelism, loadavg } from "node:os";
 import { findCondition } from "@cluster-os/api";
-import { Lab, labOptionsFrom, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { readArguments, waitFor } from "@cluster-os/std/drivers";
+import { benchCluster } from "./cluster.ts";
 import { markdownTable } from "./markdown.ts";
 import { failoverRow, type Failover } from "./slurm/failover.ts";
 import { SlurmLab } from "./slurm/lab.ts";
@@ -23,7 +24,6 @@ import { cutPower } from "./slurm/power-cut.ts";
 import { cancelAll, submitHeld } from "./slurm/submit.ts";
 import { reportOf, waitUntilHealthy } from "./storage/cluster.ts";
 
-const NAME = "bench";
 const NODES = 4;
 const RECOVERY_TIMEOUT_MS = 5 * 60_000;
 
@@ -41,7 +41,8 @@ const { values } = readArguments({
 const runs = runCount("runs", 1);
 const defaultRuns = runCount("default-runs", 0);
 
-const lab = new Lab(values.running ? labOptionsFrom(process.env) : { name: NAME });
+const cluster = benchCluster({ nodes: NODES, reuse: values.running });
+const { lab } = cluster;
 const nodes = values.running ? (await lab.machines()).length : NODES;
 const rows = values.running ? [await measureRunning()] : await measureOurs();
 if (!values.running) rows.push(await measureNative("native", SHORT_TIMEOUT_S, runs));
@@ -67,8 +68,8 @@ console.log(
 async function measureOurs(): Promise<(readonly string[])[]> {
   const rows: (readonly string[])[] = [];
   try {
-    const slurm = new SlurmLab(lab);
-    await slurm.boot(NODES);
+    const slurm = new SlurmLab(cluster);
+    await cluster.boot();
     for (const role of ["worker", "server"] as const) {
       const controller = await slurm.machineOfRole(role);
       await slurm.prefer(controller.node);
@@ -87,7 +88,7 @@ async function measureOurs(): Promise<(readonly string[])[]> {
 }
 
 async function measureRunning(): Promise<readonly string[]> {
-  const slurm = new SlurmLab(lab);
+  const slurm = new SlurmLab(cluster);
   const first = await lab.machine(1);
   const hasStorage = await reportOf(first).then(Boolean, () => false);
   const hasAccounting = (await first.run(["scontrol", "show", "config"])).includes(

@@ -11,11 +11,10 @@
  * root.
  */
 import { availableParallelism, loadavg } from "node:os";
-import { join } from "node:path";
 import { findCondition } from "@cluster-os/api";
-import { Lab, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { delay, readArguments, waitFor } from "@cluster-os/std/drivers";
-import { execa } from "execa";
+import { benchCluster } from "./cluster.ts";
 import { daemonRows, type Daemon, type Usage } from "./daemons.ts";
 import { percentile } from "./latencies.ts";
 import { markdownTable } from "./markdown.ts";
@@ -31,7 +30,6 @@ import {
   submissionsPerSecond,
 } from "./slurm/throughput.ts";
 
-const NAME = "bench";
 const NODES = 3;
 const HEALTHY_TIMEOUT_MS = 5 * 60_000;
 /** Running a job takes about 20 times as long as submitting it, so the completion test divides the job count by this. */
@@ -72,11 +70,11 @@ interface Placement {
   readonly user: Machine;
 }
 
-const lab = new Lab({ name: NAME });
-await lab.down();
+const cluster = benchCluster({ nodes: NODES });
+const { lab } = cluster;
 try {
-  await up();
-  const slurm = new SlurmLab(lab);
+  await cluster.boot();
+  const slurm = new SlurmLab(cluster);
   const machines = await lab.machines();
   const first = await settled(slurm, machines);
   const daemons = await measureDaemons(first);
@@ -231,16 +229,4 @@ function speedTable(
     ["", "runs (n)", ...columns.flatMap((column) => [`${TITLES[column]}: median (1/s)`, "lowest (1/s)"])],
     [row("replicated to three nodes", replicated), row("bare", bare), ["replicated / bare", "", ...ratios]],
   );
-}
-
-async function up(): Promise<void> {
-  await execa("cluster-os", ["up", "--features", "none", "--nodes", String(NODES)], {
-    cwd: join(import.meta.dirname, "../.."),
-    env: { CLUSTER_OS_LAB: NAME },
-    preferLocal: true,
-    localDir: join(import.meta.dirname, "../.."),
-    stdin: "ignore",
-    stdout: process.stderr,
-    stderr: "inherit",
-  });
 }

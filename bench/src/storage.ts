@@ -7,8 +7,8 @@
  * is not measured; its nodes lose power one at a time. Prints Markdown on standard output and progress on standard error. Needs root.
  */
 import { availableParallelism, loadavg } from "node:os";
-import { Lab, labOptionsFrom } from "@cluster-os/lab";
 import { readArguments } from "@cluster-os/std/drivers";
+import { benchCluster } from "./cluster.ts";
 import { markdownTable } from "./markdown.ts";
 import { boot, waitUntilHealthy } from "./storage/cluster.ts";
 import { largestMemoryMib } from "./storage/memory.ts";
@@ -26,11 +26,12 @@ const { values } = readArguments({
 const count = Number(values.runs);
 if (!Number.isInteger(count) || count < 1) throw new Error(`--runs must be 1 or more, not "${values.runs}"`);
 
-const lab = new Lab({ ...labOptionsFrom(process.env), ...(!values.running && { name: "bench" }) });
+const cluster = benchCluster({ nodes: 3, features: "storage", reuse: values.running });
+const { lab } = cluster;
 const runs: StorageRun[] = [];
 try {
   while (runs.length < count) {
-    const usableS = values.running ? undefined : await boot(lab);
+    const usableS = values.running ? undefined : await boot(cluster);
     const machines = await waitUntilHealthy(lab);
     const speed = await measureSpeed(machines);
     // After the speed test, when the caches are full.
@@ -39,7 +40,7 @@ try {
     console.error(`run ${runs.length} of ${count}: ${JSON.stringify(runs.at(-1))}`);
   }
 } finally {
-  if (!values.keep && !values.running) await lab.down();
+  if (!values.keep) await cluster.down();
 }
 console.log(
   `Lab machines with ceph-fuse, ${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)} at the end\n`,

@@ -1,7 +1,5 @@
-import { join } from "node:path";
 import { NAMESPACE, OPERATOR_NAME } from "@cluster-os/api";
-import { Lab } from "@cluster-os/lab";
-import { execa } from "execa";
+import { benchCluster } from "../cluster.ts";
 import { parseSteps } from "../steps.ts";
 import type { Subject } from "./failures.ts";
 import { ServerApi } from "./server-api.ts";
@@ -16,17 +14,9 @@ export async function bootClusterOs(
   nodes: number,
   graceS: number,
 ): Promise<{ readonly subject: Subject; readonly upS: number }> {
-  const root = join(import.meta.dirname, "../../..");
-  const args = ["up", "--features", "none", "--nodes", String(nodes), "--failed-server-grace", `${graceS}s`];
-  const { stdout } = await execa("cluster-os", args, {
-    cwd: root,
-    env: { CLUSTER_OS_LAB: name },
-    preferLocal: true,
-    localDir: root,
-    stdin: "ignore",
-    stderr: "inherit",
-  });
-  const machines = await new Lab({ name }).machines();
+  const cluster = benchCluster({ name, nodes });
+  const stdout = await cluster.up("--failed-server-grace", `${graceS}s`);
+  const machines = await cluster.lab.machines();
   const subject: Subject = {
     name: "Cluster-OS",
     machines,

@@ -13,9 +13,9 @@ import {
 } from "@cluster-os/api";
 import { ASSIGNED_BUILD_PATH, BUILD_REPORT_PATH } from "@cluster-os/environments/node";
 import { CONDA_MIRROR, type Lab, type Machine } from "@cluster-os/lab";
+import { KUBECTL } from "@cluster-os/lab-cluster";
 import { waitFor } from "@cluster-os/std/drivers";
 import { parseDocument } from "yaml";
-import { KUBECTL } from "../jupyter/cluster.ts";
 import { apply, BUILD_TIMEOUT_MS } from "./cluster.ts";
 import type { Distribution } from "./rows.ts";
 

@@ -2,8 +2,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { SoftwareEnvironmentObject } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
+import { KUBECTL } from "@cluster-os/lab-cluster";
 import { waitFor } from "@cluster-os/std/drivers";
-import { KUBECTL } from "../jupyter/cluster.ts";
 
 export const BUILD_TIMEOUT_MS = 1_800_000;
 

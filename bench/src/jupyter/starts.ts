@@ -2,10 +2,10 @@
 import { randomBytes, randomInt } from "node:crypto";
 import { JUPYTER_PACKAGE_PATH, JUPYTERHUB_DEFAULTS, type JupyterProfile } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
+import { KUBECTL } from "@cluster-os/lab-cluster";
 import { waitFor } from "@cluster-os/std/drivers";
 import { JupyterClient, type HubUser } from "@cluster-os/tools/jupyter-client";
 import { execa } from "execa";
-import { KUBECTL } from "./cluster.ts";
 
 const CELL = "print(6 * 7)";
 const SERVER_TREE = "/usr/lib/cluster-os/jupyter";

@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import {
   findCondition,
   STORAGE_REPORT_PATH,
@@ -6,26 +5,16 @@ import {
   type ClusterNodeObject,
 } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
+import { KUBECTL, type Cluster } from "@cluster-os/lab-cluster";
 import { waitFor } from "@cluster-os/std/drivers";
-import { execa } from "execa";
 
 const NODES = 3;
 const WAIT = { timeoutMs: 600_000, everyMs: 1000 };
 
 /** Boots a new cluster. Returns the seconds from all nodes being Ready until each has written to the shared file system. */
-export async function boot(lab: Lab): Promise<number> {
-  await lab.down();
-  const root = join(import.meta.dirname, "../../..");
-  await execa("cluster-os", ["up", "--nodes", String(NODES), "--features", "storage", "--no-wait"], {
-    cwd: root,
-    env: { CLUSTER_OS_LAB: lab.name },
-    preferLocal: true,
-    localDir: root,
-    stdin: "ignore",
-    stdout: process.stderr,
-    stderr: "inherit",
-  });
-  const machines = await lab.machines();
+export async function boot(cluster: Cluster): Promise<number> {
+  await cluster.boot("--no-wait");
+  const machines = await cluster.lab.machines();
   await waitFor(() => areReady(machines), { what: "all nodes to be Ready", ...WAIT });
   const readyAt = performance.now();
   await Promise.all(
@@ -55,7 +44,7 @@ export async function reportOf(machine: Machine): Promise<StorageNodeStatus> {
 }
 
 async function areReady([first]: readonly Machine[]): Promise<boolean> {
-  const get = ["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "get", "clusternodes", "--output=json"];
+  const get = [...KUBECTL, "get", "clusternodes", "--output=json"];
   const { items } = JSON.parse((await first?.run(get)) ?? "") as {
     readonly items: readonly ClusterNodeObject[];
   };

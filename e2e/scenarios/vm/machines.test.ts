@@ -333,15 +333,15 @@ describe(`${NODES} virtual machines with their own kernels`, function () {
 
   // A suite of its own, because mocha runs a suite's tests before its nested suites.
   describe("when the lab goes down", () => {
-    it("leaves nothing on the host", async () => {
+    it("leaves nothing on the host", async function () {
+      if (cluster.spec.reuse) this.skip();
       const statuses = await Promise.all((await lab.machines()).map((machine) => machine.status()));
       const emulators = statuses.flatMap(({ leader }) => leader ?? []);
       expect(emulators).to.have.length(withPower().length);
       await cluster.down();
       // The host's init process takes a moment to reap them.
       await eventually("QEMU has exited", async () => !emulators.some(isAlive), MINUTE_MS);
-      // For reused machines, there is no earlier host state to compare with.
-      if (bare !== undefined) expect(await hostState()).to.deep.equal(bare);
+      expect(await hostState()).to.deep.equal(bare);
     });
   });
 });

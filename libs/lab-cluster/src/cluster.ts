@@ -266,7 +266,7 @@ export class Cluster {
       } catch (error) {
         const message = describeError(error);
         if (!isTransient(message) || performance.now() >= deadline) throw error;
-        if (!isRepeat) console.log(`        (retrying after: ${message.trim().split("\n").at(-1)})`);
+        if (!isRepeat) console.error(`        (retrying after: ${message.trim().split("\n").at(-1)})`);
       }
       await delay(pauseMs);
     }

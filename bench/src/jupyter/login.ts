@@ -1,21 +1,12 @@
 import { randomBytes } from "node:crypto";
-import { join } from "node:path";
 import { JUPYTERHUB_NAME } from "@cluster-os/api";
-import type { Lab, Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
+import { KUBECTL, type Cluster } from "@cluster-os/lab-cluster";
 import { waitFor } from "@cluster-os/std/drivers";
 import { JupyterClient, type HubUser } from "@cluster-os/tools/jupyter-client";
-import { execa } from "execa";
-
-export const KUBECTL = ["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf"];
-
-export async function boot(lab: Lab, features = "jupyter"): Promise<void> {
-  await lab.down();
-  const up = ["up", "--nodes", "3", "--features", features, "--config-line", "timeoutScale: 3"];
-  console.error(await clusterOs(lab, up));
-}
 
 /** Adds a user and logs in from the laptop. Returns when the operator's trial spawns are over. */
-export async function logIn(lab: Lab, machine: Machine): Promise<HubUser> {
+export async function logIn(cluster: Cluster, machine: Machine): Promise<HubUser> {
   const address = await machine.lanAddress();
   if (address === undefined) throw new Error(`${machine.name} has no LAN address; run: make cluster`);
   const until = (condition: string): Promise<string> =>
@@ -26,7 +17,7 @@ export async function logIn(lab: Lab, machine: Machine): Promise<HubUser> {
       `--for=condition=${condition}`,
       "--timeout=10m",
     ]);
-  const laptop = lab.laptop();
+  const laptop = cluster.lab.laptop();
   const caFile = `${(await laptop.run(["pwd"])).trim()}/ca.crt`;
   const curl = ["curl", "--silent", "--fail", "--max-time", "10"];
   const isReachable = async (): Promise<boolean> => {
@@ -37,7 +28,7 @@ export async function logIn(lab: Lab, machine: Machine): Promise<HubUser> {
   await waitFor(isReachable, { what: "the hub", timeoutMs: 600_000, everyMs: 2000 });
 
   const name = `bench${randomBytes(3).toString("hex")}`;
-  const added = await clusterOs(lab, ["user", "add", name, "-o", "json"]);
+  const added = await cluster.must(["user", "add", name, "-o", "json"]);
   const { passwordLink } = JSON.parse(added) as { readonly passwordLink: string };
   const password = randomBytes(12).toString("base64url");
   const user = await new JupyterClient(laptop, caFile).redeemLink(
@@ -49,10 +40,4 @@ export async function logIn(lab: Lab, machine: Machine): Promise<HubUser> {
   await until("KubeSpawnerReady");
   await until("SlurmSpawnerReady");
   return user;
-}
-
-export async function clusterOs(lab: Lab, args: readonly string[]): Promise<string> {
-  const root = join(import.meta.dirname, "../../..");
-  const options = { cwd: root, env: { CLUSTER_OS_LAB: lab.name }, preferLocal: true, localDir: root };
-  return (await execa("cluster-os", args, { ...options, stdin: "ignore", stderr: "inherit" })).stdout;
 }
