@@ -1,13 +1,13 @@
 import { chmod, copyFile, cp, mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { kubernetesVersion } from "../images/kubernetes-version.ts";
+import { K3S_VERSION } from "../k3s/program.ts";
 import { buildAddonsImage } from "./addons.ts";
 import { REPOSITORY } from "./args.ts";
 import { HOST_PROGRAMS } from "./bundle.ts";
-import { kubernetesVersion } from "../images/kubernetes-version.ts";
-import { K3S_VERSION } from "../k3s/program.ts";
 import { renderManifests } from "./chart.ts";
 import { compileReservePorts } from "./compile.ts";
-import { stageCompletions } from "./completion.ts";
+import { stageCompletions, stageManual } from "./completion.ts";
 import { stageNetworkDefaults } from "./network-defaults.ts";
 import { entryOf, packagesOfKind, type PackageName } from "./packages.ts";
 import * as parts from "./parts.ts";
@@ -50,6 +50,7 @@ export async function stageClusterOs(root: string, bundled: Bundled, version: st
   // kubectl finds plugins by name; an underscore stands for a hyphen: kubectl cluster-os.
   await symlink("cluster-os", join(root, "usr/bin/kubectl-cluster_os"));
   await stageCompletions(root, join(root, LIB, "cli.js"));
+  await stageManual(root, join(root, LIB, "cli.js"));
   for (const kind of ["sysusers", "tmpfiles"]) {
     const source = join(REPOSITORY, `infra/deb/cluster-os/${kind}.conf`);
     await install(source, join(root, `usr/lib/${kind}.d/cluster-os.conf`), 0o644);

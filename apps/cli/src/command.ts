@@ -1,3 +1,4 @@
+import type { Readable } from "node:stream";
 import type { Clock, Rng } from "@cluster-os/std";
 import type { LabView, Host } from "./hosts.ts";
 
@@ -12,6 +13,7 @@ export interface Output {
 
 /** All of a command's dependencies, so that tests can replace them. */
 export interface Context {
+  readonly stdin: () => Readable & { readonly isTTY?: boolean };
   readonly stdout: Output;
   readonly stderr: Output;
   /** How the user invokes this program, for hints: "npx cluster-os" in a checkout. */
@@ -29,30 +31,6 @@ export interface Context {
   readonly rng: Rng;
   /** The polling period for commands that wait. */
   readonly pollMs: number;
-}
-
-/** A subcommand of `cluster-os`. */
-export interface Command<C extends Context = Context> {
-  readonly name: string;
-  /** The arguments: "N [-- COMMAND...]". Shell completion is generated from this; placeholders are in upper case. */
-  readonly usage: string;
-  /** One line for the list of commands. */
-  readonly summary: string;
-  /** The extra lines of `help NAME`: options and exit codes. */
-  readonly details: readonly string[];
-  /**
-   * Returns the exit code. Throws a {@link UsageError}, or an error that explains what failed and what to
-   * try.
-   */
-  run(args: readonly string[], context: C): Promise<number>;
-}
-
-/** The commands for one task, as the help lists them. */
-export interface CommandGroup<C extends Context = Context> {
-  readonly title: string;
-  /** A word that may precede each command: "lab" for `cluster-os lab up`. */
-  readonly prefix?: string;
-  readonly commands: readonly Command<C>[];
 }
 
 export { CommandError, UsageError } from "@cluster-os/std";

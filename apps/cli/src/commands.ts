@@ -1,162 +1,136 @@
-import { nearest } from "@cluster-os/config";
-import { parseWords } from "./arguments.ts";
-import { UsageError, type Command, type CommandGroup, type Context } from "./command.ts";
-import { alerts } from "./commands/alerts.ts";
-import { approve } from "./commands/approve.ts";
-import { audit } from "./commands/audit.ts";
-import { backup } from "./commands/backup.ts";
-import { config } from "./commands/config.ts";
-import { dissolve } from "./commands/dissolve.ts";
-import { doctor } from "./commands/doctor.ts";
-import { drain, uncordon } from "./commands/drain.ts";
-import { env } from "./commands/env.ts";
-import { firewall } from "./commands/firewall.ts";
-import { gpu } from "./commands/gpu.ts";
-import { group } from "./commands/group.ts";
-import { image } from "./commands/image.ts";
-import { joinKey } from "./commands/join-key.ts";
-import { join } from "./commands/join.ts";
-import { kubeconfig } from "./commands/kubeconfig.ts";
-import { kubectl } from "./commands/kubectl.ts";
-import { key } from "./commands/key.ts";
-import { leave } from "./commands/leave.ts";
-import { members } from "./commands/members.ts";
-import { netboot } from "./commands/netboot.ts";
-import { pending } from "./commands/pending.ts";
-import { pause, plan, resume } from "./commands/plan.ts";
-import { recover } from "./commands/recover.ts";
-import { revoke } from "./commands/revoke.ts";
-import { status } from "./commands/status.ts";
-import { storage } from "./commands/storage.ts";
-import { supportBundle } from "./commands/support-bundle.ts";
-import { upgrade } from "./commands/upgrade.ts";
-import { user } from "./commands/user.ts";
-import { version } from "./commands/version.ts";
-import { renderCompletion } from "./completion.ts";
-import { renderCommandHelp, renderGroup, renderHelp } from "./help.ts";
+import { command, type Command } from "./command-line/command.ts";
+import { COMPLETIONS } from "./command-line/completion.ts";
+import { renderHelp, renderManual } from "./command-line/help.ts";
+import { childOf, loadTree, rejectSubcommand, type CommandTable, type Entry } from "./command-line/tree.ts";
+import { UsageError, type Context } from "./command.ts";
 import { needsCheckout } from "./site.ts";
 
-const CLUSTER_GROUPS: readonly CommandGroup[] = [
-  {
-    title: "Inspect the cluster",
-    commands: [status, members, doctor, supportBundle, firewall, kubectl, kubeconfig, image],
+const CLUSTER_COMMANDS: CommandTable = {
+  "Inspect the cluster": {
+    status: async () => (await import("./commands/status.ts")).status,
+    members: async () => (await import("./commands/members.ts")).members,
+    doctor: async () => (await import("./commands/doctor.ts")).doctor,
+    "support-bundle": async () => (await import("./commands/support-bundle.ts")).supportBundle,
+    firewall: async () => (await import("./commands/firewall.ts")).firewall,
+    kubectl: async () => (await import("./commands/kubectl.ts")).kubectl,
+    kubeconfig: async () => (await import("./commands/kubeconfig.ts")).kubeconfig,
+    image: async () => (await import("./commands/image.ts")).image,
   },
-  {
-    title: "Add and remove nodes",
-    commands: [joinKey, config, netboot, pending, approve, leave, join, revoke],
+  "Add and remove nodes": {
+    "join-key": async () => (await import("./commands/join-key.ts")).joinKey,
+    config: async () => (await import("./commands/config.ts")).config,
+    netboot: async () => (await import("./commands/netboot.ts")).netboot,
+    pending: async () => (await import("./commands/pending.ts")).pending,
+    approve: async () => (await import("./commands/approve.ts")).approve,
+    leave: async () => (await import("./commands/leave.ts")).leave,
+    join: async () => (await import("./commands/join.ts")).join,
+    revoke: async () => (await import("./commands/revoke.ts")).revoke,
   },
-  { title: "Manage users and software", commands: [user, group, env] },
-  {
-    title: "Maintain the cluster",
-    commands: [drain, uncordon, storage, gpu, upgrade, plan, pause, resume, alerts],
+  "Manage users and software": {
+    user: async () => (await import("./commands/user.ts")).user,
+    group: async () => (await import("./commands/group.ts")).group,
+    env: async () => (await import("./commands/env.ts")).env,
   },
-  { title: "Secure and recover the cluster", commands: [key, audit, backup, recover, dissolve] },
-];
+  "Maintain the cluster": {
+    drain: async () => (await import("./commands/drain.ts")).drain,
+    uncordon: async () => (await import("./commands/drain.ts")).uncordon,
+    storage: async () => (await import("./commands/storage.ts")).storage,
+    gpu: async () => (await import("./commands/gpu.ts")).gpu,
+    upgrade: async () => (await import("./commands/upgrade.ts")).upgrade,
+    plan: async () => (await import("./commands/plan.ts")).plan,
+    pause: async () => (await import("./commands/plan.ts")).pause,
+    resume: async () => (await import("./commands/plan.ts")).resume,
+    alerts: async () => (await import("./commands/alerts.ts")).alerts,
+  },
+  "Secure and recover the cluster": {
+    key: async () => (await import("./commands/key.ts")).key,
+    audit: async () => (await import("./commands/audit.ts")).audit,
+    backup: async () => (await import("./commands/backup.ts")).backup,
+    recover: async () => (await import("./commands/recover.ts")).recover,
+    dissolve: async () => (await import("./commands/dissolve.ts")).dissolve,
+  },
+};
 
-const LAB = "lab";
 /** An installed package has only the names of the lab's commands, to explain where they work. */
-const LAB_WORDS = [LAB, "up", "down", "open", "shell", "logs", "info", "kill", "start", "partition", "heal"];
+const LAB_WORDS = [
+  "lab",
+  "up",
+  "down",
+  "open",
+  "shell",
+  "logs",
+  "info",
+  "kill",
+  "start",
+  "partition",
+  "heal",
+];
+const LAB_PLACEHOLDER: Command = {
+  summary: "work with a test cluster on this host (needs a source checkout)",
+  details: ["For details, run this in a checkout: npx cluster-os help lab"],
+  args: "[ARGUMENTS...]",
+  verbatim: "except-help",
+  isHidden: true,
+  run: () => Promise.reject(needsCheckout()),
+};
 
-/** Stands in for a lab command on a node, where it has a help text but does not run. */
-function labPlaceholder(name: string): Command {
-  return {
-    name,
-    usage: name === LAB ? "COMMAND [ARGUMENTS]" : "[ARGUMENTS]",
-    summary: "work with a test cluster on this host (needs a source checkout)",
-    details: [`For details, run this in a checkout: npx cluster-os help ${name}`],
-    run: () => Promise.reject(needsCheckout()),
+/** The commands of the program that nodes install. */
+export const NODE_COMMANDS: CommandTable = commandTable(
+  Object.fromEntries(LAB_WORDS.map((name) => [name, LAB_PLACEHOLDER])),
+);
+
+export function commandTable<C extends Context>(lab: Readonly<Record<string, Command<C>>>): CommandTable<C> {
+  const table: CommandTable<C> = {
+    ...CLUSTER_COMMANDS,
+    "Run a test cluster on this host (needs a source checkout)": Object.fromEntries(
+      Object.entries(lab).map(([name, one]) => [name, async () => one]),
+    ),
+    Other: {
+      completion: async () => completion(table),
+      help: async () => help(table),
+      version: async () => ({
+        summary: "print the version",
+        run: (_, { stdout, version }) => stdout.write(`${version}\n`),
+      }),
+    },
   };
+  return table;
 }
 
-/** The commands of one program: the one that nodes install or, with `labCommands`, the one in a checkout. */
-export class CommandTable<C extends Context = Context> {
-  readonly groups: readonly CommandGroup<C>[];
-  readonly all: readonly Command<C>[];
-  readonly #lab: CommandGroup<C> | undefined;
+function help(table: CommandTable<never>): Command {
+  return command({
+    summary: "list the commands, or describe one",
+    args: "[COMMAND...]",
+    flags: { "--man": "print the manual page of all commands, in roff" },
+    example: "backup restore",
+    async run({ args, flags }, { stdout, version }) {
+      const root = await loadTree(table);
+      const topic = args.reduce(
+        (entry: Entry, word) =>
+          entry.verbatim ? entry : (childOf(entry, word) ?? rejectSubcommand(entry, word)),
+        root,
+      );
+      stdout.write(flags.man ? renderManual(root, version) : renderHelp(topic, stdout.columns));
+    },
+  });
+}
 
-  constructor(labCommands?: readonly Command<C>[]) {
-    const title = "Run a test cluster on this host (needs a source checkout)";
-    this.#lab = labCommands && { title, prefix: LAB, commands: labCommands };
-    this.groups = [
-      ...CLUSTER_GROUPS,
-      ...(this.#lab ? [this.#lab] : []),
-      { title: "Other", commands: [this.#completion(), this.#help(), version] },
-    ];
-    this.all = this.groups.flatMap(({ commands }) => commands);
-  }
-
-  /** Splits a command line into the command and its arguments. The lab's commands work with and without `lab`. */
-  resolve(
-    word: string,
-    args: readonly string[],
-  ): { readonly command: Command<C>; readonly args: readonly string[] } {
-    if (word !== LAB) return { command: this.#find(word), args };
-    const [name = "--help", ...rest] = args;
-    if (["--help", "-h", "help"].includes(name))
-      return { command: this.#find("help"), args: [word, ...rest] };
-    if (this.#lab === undefined) return { command: this.#find(word), args };
-    const command = this.#lab.commands.find((one) => one.name === name);
-    if (command) return { command, args: rest };
-    const names = this.#lab.commands.map((one) => one.name).join(", ");
-    throw new UsageError(`unknown lab command "${name}"; expected one of ${names}`);
-  }
-
-  /** The name that the help shows: "lab up". */
-  fullName(command: Command<C>): string {
-    return this.#lab?.commands.includes(command) ? `${LAB} ${command.name}` : command.name;
-  }
-
-  helpOf(command: Command<C>): string {
-    return renderCommandHelp({ ...command, name: this.fullName(command) });
-  }
-
-  /** Throws a {@link UsageError} that suggests a similar name if there is no such command. */
-  #find(name: string): Command<C> {
-    const found = this.all.find((command) => command.name === name);
-    if (found !== undefined) return found;
-    if (this.#lab === undefined && LAB_WORDS.includes(name)) return labPlaceholder(name);
-    const meant = nearest(
-      name,
-      this.all.map((command) => command.name),
-    );
-    const suggestion = meant === undefined ? "see: cluster-os help" : `did you mean "${meant}"?`;
-    throw new UsageError(`unknown command "${name}"; ${suggestion}`);
-  }
-
-  #help(): Command {
-    return {
-      name: "help",
-      usage: "[COMMAND]",
-      summary: "list the commands, or describe one",
-      details: [],
-      run: (args, { stdout }) => {
-        const words = args[0] === LAB && args.length > 1 ? args.slice(1) : args;
-        const [name] = parseWords(words, {}, { names: ["COMMAND"], optional: 1 }).positionals;
-        if (name === undefined) stdout.write(renderHelp(this.groups));
-        else if (name === LAB && this.#lab) stdout.write(renderGroup(this.#lab));
-        else stdout.write(this.helpOf(this.#find(name)));
-        return Promise.resolve(0);
-      },
-    };
-  }
-
-  #completion(): Command {
-    return {
-      name: "completion",
-      usage: "bash | zsh | fish",
-      summary: "print a shell completion script",
-      details: [
-        "To load it in the current shell:",
-        "",
-        "bash   source <(cluster-os completion bash)",
-        "zsh    source <(cluster-os completion zsh), after compinit",
-        "fish   cluster-os completion fish | source",
-      ],
-      run: (args, context) => {
-        const [shellName = ""] = parseWords(args, {}, { names: ["bash, zsh or fish"] }).positionals;
-        context.stdout.write(renderCompletion(shellName, this.groups));
-        return Promise.resolve(0);
-      },
-    };
-  }
+function completion(table: CommandTable<never>): Command {
+  return command({
+    summary: "print a shell completion script",
+    details: [
+      "To load it in the current shell:",
+      "  bash   source <(cluster-os completion bash)",
+      "  zsh    source <(cluster-os completion zsh), after compinit",
+      "  fish   cluster-os completion fish | source",
+    ],
+    args: "SHELL",
+    choices: [...COMPLETIONS.keys()],
+    example: "bash",
+    async run({ args: [shell] }, { stdout }) {
+      const render = COMPLETIONS.get(shell);
+      if (!render) throw new UsageError(`unknown shell "${shell}": expected bash, zsh or fish`);
+      stdout.write(render(await loadTree(table)));
+    },
+  });
 }

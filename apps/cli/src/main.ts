@@ -1,9 +1,8 @@
 /** The entry point of the `cluster-os` that nodes install. It must import nothing from ./lab. */
+import { runCommandLine } from "./command-line/run.ts";
+import { NODE_COMMANDS } from "./commands.ts";
 import { processContext } from "./drivers/process-context.ts";
-import { runCommandLine } from "./run-command-line.ts";
 
-process.exitCode = await runCommandLine(process.argv.slice(2), {
-  ...(await processContext(import.meta.dirname)),
-  program: "cluster-os",
-  lab: { isPossible: false, machines: () => Promise.resolve([]) },
-});
+const lab = { isPossible: false, machines: () => Promise.resolve([]) };
+const context = { ...(await processContext(import.meta.dirname)), program: "cluster-os", lab };
+process.exitCode = await runCommandLine(process.argv.slice(2), context, NODE_COMMANDS);

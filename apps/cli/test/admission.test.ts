@@ -75,7 +75,7 @@ describe("cluster-os join-key", () => {
         .to.match(/aaaa +active +cluster +bmV3\n/)
         .and.match(/bbbb +retired +config file +b2xk\n/);
     }
-    expect((await onLab("join-key burn", server())).stderr).to.include('expected "show" or "rotate"');
+    expect((await onLab("join-key burn", server())).stderr).to.include("expected show, rotate");
   });
 });
 

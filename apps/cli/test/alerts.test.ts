@@ -1,15 +1,23 @@
 import { Readable } from "node:stream";
 import { OVERVIEW_PATH, type AlertTestReport } from "@cluster-os/api";
 import { expect } from "chai";
+import { parse } from "../src/command-line/parse.ts";
+import { loadTree } from "../src/command-line/tree.ts";
 import { readSecret } from "../src/commands/alerts/read-secret.ts";
 import { parseSetup } from "../src/commands/alerts/receiver.ts";
+import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
 import { describeOverview } from "../src/overview.ts";
 import { FakeMachine, type } from "./support.ts";
 
 describe("alerts", () => {
   const stderr = { write: () => undefined, isTerminal: false, columns: 80 };
-  const setup = (line: string, input = "") =>
-    parseSetup(line.split(" "), (what) => readSecret(what, Readable.from([input]), stderr));
+  const setup = async (line: string, input = "") => {
+    const { args, flags } = parse(
+      await loadTree(CHECKOUT_COMMANDS, "alerts"),
+      `alerts setup ${line}`.split(" "),
+    );
+    return parseSetup(args[0] ?? "", flags, (what) => readSecret(what, Readable.from([input]), stderr));
+  };
 
   it("derives the encryption and the sender, and reads a password file from Windows", async () => {
     const { setting, secret } = await setup(

@@ -1,6 +1,6 @@
 import { takeBackupSnapshot, type SnapshotProgram } from "@cluster-os/backup";
 import { expect } from "chai";
-import { snapshot } from "../src/backup/snapshot.ts";
+import { runSnapshot } from "../src/backup/snapshot.ts";
 import type { Context } from "../src/command.ts";
 
 const DAILY = "daily-2026-01-01T000000Z";
@@ -11,13 +11,13 @@ describe("backup snapshot", () => {
   const program: SnapshotProgram = async (action, ...names) =>
     (existing =
       action === "remove" ? existing.filter((name) => !names.includes(name)) : [...existing, ...names]);
-  const run = async (...args: string[]): Promise<string> => {
+  const run = async (flags: { list?: true; remove?: string } = {}): Promise<string> => {
     let output = "";
     const context = {
-      stdout: { write: (text: string) => (output += text) },
       clock: { wallTime: () => Date.parse("2026-03-04T14:30:00Z") },
     };
-    return snapshot(args, context as unknown as Context, program).then(() => output, String);
+    const print = (_: unknown, text: string) => (output += text);
+    return runSnapshot({ flags, print }, context as unknown as Context, program).then(() => output, String);
   };
 
   it("prints where the files are, takes a new one each time, and keeps twenty", async () => {
@@ -47,10 +47,10 @@ describe("backup snapshot", () => {
 
   it("removes only an existing snapshot, also by its name in .snap", async () => {
     for (const name of ["", "../home", "daily"])
-      expect(await run("--remove", name)).to.include("there is no snapshot");
-    expect(await run("--list", "--remove", DAILY)).to.include("either");
-    expect(await run("--list")).to.include(DAILY);
-    await run("--remove", `_${DAILY}_1`);
-    expect(await run("--list")).to.include("no snapshots");
+      expect(await run({ remove: name })).to.include("there is no snapshot");
+    expect(await run({ list: true, remove: DAILY })).to.include("either");
+    expect(await run({ list: true })).to.include(DAILY);
+    await run({ remove: `_${DAILY}_1` });
+    expect(await run({ list: true })).to.include("no snapshots");
   });
 });

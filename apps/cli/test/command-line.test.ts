@@ -1,5 +1,8 @@
 import { expect } from "chai";
-import { COMMANDS } from "../src/lab/commands.ts";
+import { exampleOf } from "../src/command-line/help.ts";
+import { parse } from "../src/command-line/parse.ts";
+import { loadTree, walk } from "../src/command-line/tree.ts";
+import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
 import { expectGolden, FakeLab, FakeMachine, MEMBERS, nodeStatus, type } from "./support.ts";
 
 describe("invalid command lines", () => {
@@ -24,7 +27,14 @@ describe("invalid command lines", () => {
     { line: "logs m1 -n many", message: '--lines must be a whole number from 1 to 1000000, not "many"' },
     { line: "kill", message: "N is missing" },
     { line: "start m1 m2", message: '"m2" is an unexpected argument' },
-    { line: "lab status", message: 'unknown lab command "status"; expected one of up, down' },
+    { line: "lab status", message: 'unknown subcommand "status": expected up, down' },
+    { line: "backup restor", message: 'unknown subcommand "restor"; did you mean "restore"?' },
+    { line: "audit verfy", message: 'did you mean "verify"?' },
+    { line: "user add ada --admn", message: "unknown option '--admn'; did you mean --admin?" },
+    { line: "user add ada --password=secret", message: "unknown option '--password'" },
+    { line: "user add ada -psecret", message: "unknown option '-p'" },
+    { line: "user add ada --admin=no", message: "option '--admin' does not take an argument" },
+    { line: "user import a.csv --group --dry-run", message: "option '--group' argument missing" },
     { line: "constructor", message: 'unknown command "constructor"' },
     { line: "completion tcsh", message: 'unknown shell "tcsh": expected bash, zsh or fish' },
     { line: "uncordon", message: "NODE is missing" },
@@ -40,7 +50,7 @@ describe("invalid command lines", () => {
 
   it("print the command's usage", async () => {
     expect((await type("shell")).stderr).to.equal(
-      "cluster-os: N is missing\nusage: cluster-os lab shell N|laptop [-- COMMAND...]\n",
+      "cluster-os: N is missing\nusage: cluster-os shell N [-- COMMAND...]\n",
     );
   });
 });
@@ -51,12 +61,23 @@ describe("help", () => {
     const { stdout } = await type("help");
     for (const line of ["", "--help", "-h"]) expect((await type(line)).stdout).to.equal(stdout);
   });
-  it("describes each command", async () => {
-    const pages = await Promise.all(COMMANDS.map(async ({ name }) => (await type(`help ${name}`)).stdout));
-    expectGolden("help-of-commands.txt", pages.join("\n-----\n"));
+  it("describes a subcommand with only its own flags", async () => {
+    const { stdout } = await type("backup restore --help");
+    expectGolden("help-backup-restore.txt", stdout);
+    expect((await type("help backup restore")).stdout).to.equal(stdout);
+  });
+  it("has an example of each command, which the parser accepts", async () => {
+    const root = await loadTree(CHECKOUT_COMMANDS);
+    for (const entry of walk(root).filter(({ run }) => run)) {
+      const example = exampleOf(entry) ?? "";
+      expect((await type(entry.path.replace("cluster-os", "help"))).stdout).to.include(
+        `Example:\n  ${example}\n`,
+      );
+      expect(parse(root, example.split(" ").slice(1)).entry.path).to.equal(entry.path);
+    }
   });
   it("is printed for --help after a command, but not after --", async () => {
-    expect((await type("up --help")).stdout).to.match(/^usage: cluster-os lab up/);
+    expect((await type("up --help")).stdout).to.match(/^usage: cluster-os up/);
     const machine = new FakeMachine(1);
     await type("shell m1 -- ls --help", { lab: new FakeLab(machine) });
     expect(machine.ran).to.deep.equal(["ls --help"]);
@@ -126,10 +147,10 @@ describe("aliases", () => {
   it("shows the same help with and without the prefix", async () => {
     const { stdout } = await type("help kill");
     for (const line of ["help lab kill", "lab kill --help", "lab help kill"])
-      expect((await type(line)).stdout, line).to.equal(stdout);
+      expect((await type(line)).stdout, line).to.equal(stdout.replaceAll("os kill", "os lab kill"));
     for (const line of ["lab", "lab --help", "help lab"])
       expect((await type(line)).stdout, line)
-        .to.include("lab up")
+        .to.include("partition")
         .and.not.include("revoke");
   });
 

@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import { execa } from "execa";
-import { COMMANDS } from "../src/lab/commands.ts";
-import { completionsOf } from "../src/completion.ts";
+import { loadTree } from "../src/command-line/tree.ts";
+import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
 import { type } from "./support.ts";
 
 /** What bash offers when Tab is pressed at the end of the line. */
@@ -31,23 +31,16 @@ describe("shell completion", () => {
     "up --network ": ["lan", "link-local"],
     "up --nodes ": [],
     "logs m1 --f": ["--follow"],
-    "status --output ": ["json"],
+    "status --output ": ["text", "json"],
     "key r": ["rotate"],
     "key rotate r": [],
-    "upgrade ": [
-      "kubernetes",
-      "status",
-      "cancel",
-      "--dry-run",
-      "--timeout",
-      "--debian",
-      "--mirror",
-      "--yes",
-      "--release",
-      "-o",
-      "--output",
-      "--help",
-    ],
+    "upgrade ": ["kubernetes", "status", "cancel"],
+    "upgrade --d": ["--dry-run", "--debian"],
+    "backup restore /home/ada -": ["--to", "--from", "--ignore-space", "--yes", "--help"],
+    "key -o json ": ["rotate", "status"],
+    "netboot s": ["start", "status", "stop"],
+    "alerts setup s": ["slack"],
+    "config check ": [],
     "help unc": ["uncordon"],
     "completion z": ["zsh"],
     "frobnicate ": [],
@@ -56,16 +49,7 @@ describe("shell completion", () => {
     it(`bash completes "${line}"`, async () => expect(await offers(line)).to.deep.equal(expected));
 
   it("bash offers every command", async () =>
-    expect(await offers("")).to.have.members([...COMMANDS.map(({ name }) => name), "lab"]));
-
-  it("offers only flags that the commands accept", async () => {
-    for (const command of COMMANDS)
-      for (const flag of completionsOf(command).flags.filter((one) => one !== "--help")) {
-        // A flag may belong to one subcommand only.
-        let stderr = "";
-        for (const subcommand of ["", ...completionsOf(command).subcommands])
-          stderr += (await type(`${command.name} ${subcommand} ${flag} x --no-such-flag`)).stderr;
-        expect(stderr, `${command.name} ${flag}`).to.include("unknown option '--no-such-flag'");
-      }
-  });
+    expect(await offers("")).to.have.members(
+      (await loadTree(CHECKOUT_COMMANDS)).children.map(({ name }) => name),
+    ));
 });

@@ -4,10 +4,8 @@ import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
 import { requireKubectlSuccess } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
-import type { Context } from "../src/command.ts";
-import { group } from "../src/commands/group.ts";
 import { directly } from "./real-api.ts";
-import { FakeLab, FakeMachine, type } from "./support.ts";
+import { runIn, FakeLab, FakeMachine, type } from "./support.ts";
 
 describe("group: input", () => {
   for (const [line, message] of Object.entries({
@@ -47,7 +45,7 @@ describe("group: with a real API server", function () {
       clock: systemClock,
       pollMs: 100,
     };
-    return group.run(line.split(" "), context as unknown as Context).then(() => text, describeError);
+    return runIn(`group ${line}`, context).then(() => text, describeError);
   }
   const change = async (line: string): Promise<unknown> => JSON.parse(await run(`${line} --no-wait -o json`));
 

@@ -1,40 +1,41 @@
-import { DRIVERS, type DriverName } from "@cluster-os/lab";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable, type Duplex } from "node:stream";
-import type {
-  AuditResponse,
-  ClusterStatus,
-  FirewallReport,
-  JoinKeyList,
-  LeaveRequest,
-  RecoverResponse,
-  RecoverRequest,
-  MemberList,
-  NodeStatus,
-  PendingNodeEntry,
-  RevokeResponse,
-  GossipKeyReport,
-  ReleaseReport,
-  ReleaseRequest,
-  UpgradeReport,
-  UpgradeRequest,
-} from "@cluster-os/api";
 import {
   ENVIRONMENT_AGENT_PATH,
   JUPYTER_PACKAGE_PATH,
   STORAGE_AGENT_PATH,
   STORAGE_REPORT_PATH,
+  type AuditResponse,
+  type ClusterStatus,
+  type FirewallReport,
+  type JoinKeyList,
+  type LeaveRequest,
+  type RecoverResponse,
+  type RecoverRequest,
+  type MemberList,
+  type NodeStatus,
+  type PendingNodeEntry,
+  type RevokeResponse,
+  type GossipKeyReport,
+  type ReleaseReport,
+  type ReleaseRequest,
+  type UpgradeReport,
+  type UpgradeRequest,
 } from "@cluster-os/api";
 import { KubeClient, type HttpCall } from "@cluster-os/kube";
+import { DRIVERS, type DriverName } from "@cluster-os/lab";
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
+import { parse } from "../src/command-line/parse.ts";
+import { runCommandLine } from "../src/command-line/run.ts";
+import { loadTree } from "../src/command-line/tree.ts";
 import type { Output } from "../src/command.ts";
 import { readFileStart } from "../src/drivers/files.ts";
+import type { Captured, KubeAccess, LabMachine, LogChoice, Host } from "../src/hosts.ts";
 import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
 import type { LabContext, LabControl, LabUpOptions } from "../src/lab/control.ts";
-import { runCommandLine } from "../src/run-command-line.ts";
-import type { Captured, KubeAccess, LabMachine, LogChoice, Host } from "../src/hosts.ts";
+import { printer } from "../src/output/printer.ts";
 
 export const NAMES = ["n-aaaaaaaaaa", "n-bbbbbbbbbb", "n-cccccccccc"] as const;
 export const NOW_MS = 1_700_000_000_000;
@@ -305,6 +306,7 @@ export async function type(
   });
   let seconds = 0;
   const context: LabContext = {
+    stdin: () => Readable.from([]),
     stdout: output("stdout"),
     stderr: output("stderr"),
     program: "cluster-os",
@@ -323,6 +325,14 @@ export async function type(
     CHECKOUT_COMMANDS,
   );
   return { exitCode, ...written };
+}
+
+/** Runs a command line with only a part of a context, and rejects with the command's error. */
+export async function runIn(line: string, context: object): Promise<void> {
+  const argv = line.split(" ");
+  const { entry, ...input } = parse(await loadTree(CHECKOUT_COMMANDS, argv[0]), argv);
+  const print = printer(input.flags["output"] === "json", (context as LabContext).stdout);
+  await entry.run?.({ ...input, argv, print }, context as LabContext);
 }
 
 /** Compares with a file in test/golden; UPDATE_GOLDEN=1 writes it. */

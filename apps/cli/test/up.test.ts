@@ -88,7 +88,7 @@ describe("up", () => {
     expect(parseConfigFile(lab.booted[0]?.config ?? "").patience).to.be.greaterThan(1);
     const { exitCode, stderr } = await type("up --driver xen");
     expect(exitCode).to.equal(2);
-    expect(stderr).to.include('--driver must be one of nspawn, uml, qemu, not "xen"');
+    expect(stderr).to.include('--driver must be nspawn, uml or qemu, not "xen"');
   });
 
   it("lets a config line replace the driver's timeout scale", async () => {
@@ -202,7 +202,7 @@ describe("up", () => {
     expect(await type("up --nodes 5", { lab })).to.include({
       exitCode: 2,
       stderr:
-        "cluster-os: 3 machines are already running, not 5; stop them first: cluster-os down\nusage: cluster-os lab up [--nodes N] [--driver nspawn|uml|qemu] [--features LIST] [--storage-sizes LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--bridge NAME] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]\n",
+        "cluster-os: 3 machines are already running, not 5; stop them first: cluster-os down\nusage: cluster-os up [OPTIONS]\n",
     });
   });
 

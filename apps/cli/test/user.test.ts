@@ -11,12 +11,10 @@ import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
 import { compare } from "bcryptjs";
 import { expect } from "chai";
-import type { Context } from "../src/command.ts";
-import { userCommand } from "../src/commands/user.ts";
 import { readSshKeys } from "../src/commands/user/keys.ts";
 import { readPasswordHash } from "../src/commands/user/password.ts";
 import { throughRelay } from "./real-api.ts";
-import { FakeLab, FakeMachine, type } from "./support.ts";
+import { runIn, FakeLab, FakeMachine, type } from "./support.ts";
 
 /** Kept apart from its armor, so that scanners for committed keys do not report this file. */
 const PRIVATE_LABEL = "OPENSSH PRIVATE KEY";
@@ -129,7 +127,7 @@ describe("user: with a real API server", function () {
       program: "cluster-os",
       pollMs: 100,
     };
-    await userCommand(() => Readable.from([stdin])).run(line.split(" "), context as unknown as Context);
+    await runIn(`user ${line}`, { ...context, stdin: () => Readable.from([stdin]) });
     return lines.join("");
   }
 

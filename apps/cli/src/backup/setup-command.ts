@@ -1,25 +1,12 @@
 import { formatDisk, parseSettings, setUp, type BackupSecret, type SetupResult } from "@cluster-os/backup";
 import { quantity } from "@cluster-os/std";
-import { parseWords } from "../arguments.ts";
+import { command, OUTPUT, type Command } from "../command-line/command.ts";
 import { CommandError, UsageError, type Context } from "../command.ts";
 import { readSecret } from "../commands/alerts/read-secret.ts";
 import { Server } from "../commands/kubeconfig/server.ts";
-import { printer } from "../output/printer.ts";
 import { readText } from "./read-text.ts";
 import { scheduleText } from "./views.ts";
 
-const TEXT = { type: "string" } as const;
-const OPTIONS = {
-  schedule: TEXT,
-  "password-file": TEXT,
-  "ssh-key": TEXT,
-  "host-key": TEXT,
-  "access-key": TEXT,
-  region: TEXT,
-  "ca-file": TEXT,
-  yes: { type: "boolean" },
-  output: { type: "string", short: "o" },
-} as const;
 const KIND_OF_OPTION = {
   "ssh-key": "sftp",
   "host-key": "sftp",
@@ -33,57 +20,78 @@ const FILES = [
   ["ca-file", "caCertificate"],
 ] as const;
 
-export async function setup(args: readonly string[], context: Context): Promise<number> {
-  const { values, positionals } = parseWords(args, OPTIONS, { names: ["TARGET"], optional: 1 });
-  const print = printer(values.output, context);
-  const device = positionals.find((word) => word.startsWith("/dev/"));
-  const target = device === undefined ? positionals[0] : "disk";
-  parseSettings(target ?? "disk", values.schedule);
-  for (const [option, kind] of Object.entries(KIND_OF_OPTION))
-    if (option in values && target?.startsWith(kind) === false)
-      throw new UsageError(`--${option} is only for ${kind} targets`);
-  const note = (line: string): void => context.stderr.write(`${line}\n`);
-  const prompt = async (what: string): Promise<string> => {
-    if (process.stdin.readableEnded)
-      throw new CommandError(`the ${what} is missing`, { hint: "--password-file FILE" });
-    return (await readSecret(what, process.stdin, context.stderr)).trim();
-  };
-  const secret: Partial<Record<keyof BackupSecret, string>> = {};
-  if (values["access-key"] !== undefined)
-    Object.assign(secret, {
-      accessKeyId: values["access-key"],
-      secretAccessKey: await prompt("secret access key"),
-      region: "",
-      caCertificate: "",
+export const setup: Command = command({
+  summary: "check a target, back up to it daily, and print the recovery password",
+  details: [
+    "TARGET is one of:",
+    "  /dev/sdb             a disk of this node, which may be a worker;",
+    "                       it is formatted unless it is a backup disk",
+    "  disk                 a backup disk in any node",
+    "  sftp:USER@HOST:PATH  with a port: sftp://USER@HOST:PORT//PATH",
+    "  s3:https://HOST/BUCKET",
+  ],
+  args: "[TARGET]",
+  flags: {
+    "--schedule TIME": "the daily start in UTC, or with an offset as in 02:00-05:00 (default 02:00)",
+    "--password-file FILE": "read the recovery password from a file",
+    "--ssh-key FILE": "a private key to use instead of the generated one",
+    "--host-key FINGERPRINT": "require this host key (SHA256:...), and replace a pinned one",
+    "--access-key ID": "the S3 key; its secret is read from a prompt or from standard input",
+    "--region NAME": "the S3 region, if the provider needs it",
+    "--ca-file FILE": "the CA of an S3 server with a private certificate",
+    "--yes": "erase the disk without asking",
+    ...OUTPUT,
+  },
+  example: "sftp:backup@nas.example.org:cluster",
+  async run({ args: [word], flags, print }, context) {
+    const device = word?.startsWith("/dev/") ? word : undefined;
+    const target = device === undefined ? word : "disk";
+    parseSettings(target ?? "disk", flags.schedule);
+    for (const [option, kind] of Object.entries(KIND_OF_OPTION))
+      if (option in flags && target?.startsWith(kind) === false)
+        throw new UsageError(`--${option} is only for ${kind} targets`);
+    const note = (line: string): void => context.stderr.write(`${line}\n`);
+    const prompt = async (what: string): Promise<string> => {
+      if (context.stdin().readableEnded)
+        throw new CommandError(`the ${what} is missing`, { hint: "--password-file FILE" });
+      return (await readSecret(what, context.stdin(), context.stderr)).trim();
+    };
+    const secret: Partial<Record<keyof BackupSecret, string>> = {};
+    if (flags["access-key"] !== undefined)
+      Object.assign(secret, {
+        accessKeyId: flags["access-key"],
+        secretAccessKey: await prompt("secret access key"),
+        region: "",
+        caCertificate: "",
+      });
+    if (flags.region !== undefined) secret.region = flags.region;
+    for (const [option, key] of FILES) {
+      const path = flags[option];
+      if (path !== undefined) secret[key] = await readText(path, context);
+    }
+    if (device !== undefined && !(await prepareDisk(device, flags.yes === true, context))) {
+      print(
+        { target },
+        `Backups are not set up yet. Run this on a server: ${context.program} backup setup disk`,
+      );
+      return;
+    }
+    const session = {
+      api: await Server.find(context),
+      clock: context.clock,
+      note,
+      readPassword: () => prompt("recovery password"),
+    };
+    note("Checking the target");
+    const result = await setUp(session, {
+      target,
+      schedule: flags.schedule,
+      hostKey: flags["host-key"],
+      secret,
     });
-  if (values.region !== undefined) secret.region = values.region;
-  for (const [option, key] of FILES) {
-    const path = values[option];
-    if (path !== undefined) secret[key] = await readText(path, context);
-  }
-  if (device !== undefined && !(await prepareDisk(device, values.yes === true, context))) {
-    print(
-      { target },
-      `Backups are not set up yet. Run this on a server: ${context.program} backup setup disk`,
-    );
-    return 0;
-  }
-  const session = {
-    api: await Server.find(context),
-    clock: context.clock,
-    note,
-    readPassword: () => prompt("recovery password"),
-  };
-  note("Checking the target");
-  const result = await setUp(session, {
-    target,
-    schedule: values.schedule,
-    hostKey: values["host-key"],
-    secret,
-  });
-  print({ ...result, backups: result.backups.length }, describeSetup(result, context.program));
-  return 0;
-}
+    print({ ...result, backups: result.backups.length }, describeSetup(result, context.program));
+  },
+});
 
 /** Returns whether this node is a server, which can finish the setup. */
 async function prepareDisk(

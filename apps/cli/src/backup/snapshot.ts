@@ -1,23 +1,22 @@
 import { fileSnapshotEntry, MAX_MANUAL_SNAPSHOTS, parseFileSnapshots } from "@cluster-os/api";
 import { installedSnapshotProgram, takeSnapshot, type SnapshotProgram } from "@cluster-os/backup";
-import { parseWords } from "../arguments.ts";
+import { command, OUTPUT, type Command, type Input, type Values } from "../command-line/command.ts";
 import { CommandError, UsageError, type Context } from "../command.ts";
-import { printer } from "../output/printer.ts";
 
-const OPTIONS = {
-  list: { type: "boolean" },
-  remove: { type: "string" },
-  output: { type: "string", short: "o" },
-} as const;
+const FLAGS = { "--list": "list the snapshots instead", "--remove NAME": "remove one instead", ...OUTPUT };
 
-/** `cluster-os backup snapshot`. It does not need the Kubernetes API. */
-export async function snapshot(
-  args: readonly string[],
+export const snapshot: Command = command({
+  summary: "take a snapshot of /home, /shared and the volumes; it needs no target",
+  flags: FLAGS,
+  run: runSnapshot,
+});
+
+/** It does not need the Kubernetes API. */
+export async function runSnapshot(
+  { flags: { list, remove }, print }: Pick<Input<Values<typeof FLAGS>>, "flags" | "print">,
   context: Context,
   run: SnapshotProgram = installedSnapshotProgram,
-): Promise<number> {
-  const { list, remove, output } = parseWords(args, OPTIONS).values;
-  const print = printer(output, context);
+): Promise<void> {
   if (list && remove !== undefined) throw new UsageError("use either --list or --remove");
   if (list) {
     const snapshots = parseFileSnapshots(await run("list"));
@@ -46,5 +45,4 @@ export async function snapshot(
     await run("remove", found.name);
     print({ removed: [found.name] }, `Removed ${found.name}.`);
   }
-  return 0;
 }

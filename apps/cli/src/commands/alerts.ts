@@ -1,49 +1,61 @@
-import { parseFormat, parseWords } from "../arguments.ts";
-import { CommandError, UsageError, type Command, type Context } from "../command.ts";
+import { ALERT_RECEIVERS } from "@cluster-os/api";
+import { command, OUTPUT, type Command } from "../command-line/command.ts";
+import { CommandError, type Context } from "../command.ts";
+import type { Print } from "../output/printer.ts";
 import { waitForServer } from "../site.ts";
 import { readSecret } from "./alerts/read-secret.ts";
-import { parseRemoval, parseSetup } from "./alerts/receiver.ts";
+import { MAIL_FLAGS, parseRemoval, parseSetup } from "./alerts/receiver.ts";
 import { storeReceiver } from "./alerts/store.ts";
 import { Server } from "./kubeconfig/server.ts";
 
-export const alerts: Command = {
-  name: "alerts",
-  usage:
-    "setup | test | remove [RECEIVER] [--to ADDRESS] [--smtp HOST] [--from ADDRESS] [--user NAME] [--no-tls] [-o json]",
+const setup: Command = command({
+  summary: "add or replace a receiver, turn monitoring on, and run the test",
+  details: ["A URL or password is read from a prompt or from standard input. The options are for email."],
+  args: "RECEIVER",
+  choices: ALERT_RECEIVERS,
+  excessError:
+    "name only the receiver: other users can see arguments, so enter the URL at the prompt or pipe it in",
+  flags: MAIL_FLAGS,
+  example: "email --to admin@example.org --smtp mail.example.org",
+  async run({ args: [receiver], flags, print }, context) {
+    const change = await parseSetup(receiver, flags, (what) =>
+      readSecret(what, context.stdin(), context.stderr),
+    );
+    await storeReceiver(await Server.find(context), change);
+    context.stdout.write(`Saved the receiver ${receiver}\n`);
+    return test(print, context);
+  },
+});
+
+const remove: Command = command({
+  summary: "stop sending to a receiver, and delete its credentials",
+  args: "RECEIVER",
+  choices: ALERT_RECEIVERS,
+  example: "slack",
+  async run({ args: [receiver] }, context) {
+    const change = parseRemoval(receiver);
+    await storeReceiver(await Server.find(context), change);
+    context.stdout.write(`Removed the receiver ${receiver}\n`);
+  },
+});
+
+export const alerts: Command = command({
   summary: "send alerts by e-mail, ntfy, Slack or webhook",
   details: [
     "Run it as root on a server. RECEIVER is email, ntfy, slack, webhook or heartbeat; you can set up one of each.",
-    "A URL or password is read from a prompt or from standard input.",
-    "",
-    "setup RECEIVER      add or replace a receiver, turn monitoring on, and run the test",
-    "test                send a message to every receiver; exit code 1 if one fails or a rule is invalid",
-    "remove RECEIVER     stop sending to a receiver, and delete its credentials",
-    "",
-    "--to ADDRESS        email: a recipient; can be repeated",
-    "--smtp HOST[:PORT]  email: the mail server; the port defaults to 587",
-    "--from ADDRESS      email: the sender; defaults to the user's address, or else the first recipient",
-    "--user NAME         email: log in with this name and a password",
-    "--no-tls            email: send unencrypted; the port defaults to 25",
-    "-o, --output json   test: print JSON",
   ],
-  async run([word, ...args], context) {
-    if (word === "test") return test(args, context);
-    if (word !== "setup" && word !== "remove") {
-      const what = word === undefined ? "a subcommand is missing" : `unknown subcommand "${word}"`;
-      throw new UsageError(`${what}: expected setup, test, remove`);
-    }
-    const isSetup = word === "setup";
-    const change = isSetup
-      ? await parseSetup(args, (what) => readSecret(what, process.stdin, context.stderr))
-      : parseRemoval(args);
-    await storeReceiver(await Server.find(context), change);
-    context.stdout.write(`${isSetup ? "Saved" : "Removed"} the receiver ${change.receiver}\n`);
-    return isSetup ? test([], context) : 0;
+  commands: {
+    setup,
+    test: {
+      summary: "send a message to every receiver; exit code 1 if one fails or a rule is invalid",
+      flags: OUTPUT,
+      run: ({ print }, context) => test(print, context),
+    },
+    remove,
   },
-};
+});
 
-async function test(args: readonly string[], context: Context): Promise<number> {
-  const format = parseFormat(parseWords(args, { output: { type: "string", short: "o" } }).values.output);
+async function test(print: Print, context: Context): Promise<number> {
   const api = await waitForServer(context);
   context.stderr.write("Sending a test alert; this can take a minute\n");
   const report = await api.testAlerts();
@@ -55,7 +67,7 @@ async function test(args: readonly string[], context: Context): Promise<number> 
     ),
     ...problems.map((problem) => `problem: ${problem}`),
   ];
-  context.stdout.write(`${format === "json" ? JSON.stringify(report, null, 2) : lines.join("\n")}\n`);
+  print(report, lines.join("\n"));
   const failed = deliveries.find(({ error }) => error !== undefined);
   if (failed)
     throw new CommandError(`${server} could not deliver the test alert`, {

@@ -1,20 +1,18 @@
 import { describeError } from "@cluster-os/std";
-import { parseWords } from "../arguments.ts";
-import type { Command } from "../command.ts";
+import { command, type Command } from "../command-line/command.ts";
 import { waitForServer } from "../site.ts";
 
-export const approve: Command = {
-  name: "approve",
-  usage: "NODE...",
+export const approve: Command = command({
   summary: "approve nodes that are waiting to join",
   details: [
     "Run it on a server. NODE is a name from `pending`, or the public key of a node that has not tried to join yet.",
     "A name is a fingerprint of the node's key. Before you approve, compare it with the one on the node's own screen.",
     "If one node cannot be approved, the others still are, and the exit code is 1.",
   ],
-  async run(args, context) {
-    const names = ["NODE", ...args.map(() => "NODE")];
-    const nodes = new Set(parseWords(args, {}, { names, optional: args.length }).positionals);
+  args: "NODE...",
+  example: "n-k3vq7xw2ma",
+  async run({ args }, context) {
+    const nodes = new Set(args);
     const server = await waitForServer(context);
     let exitCode = 0;
     for (const node of nodes) {
@@ -29,4 +27,4 @@ export const approve: Command = {
     }
     return exitCode;
   },
-};
+});

@@ -6,48 +6,35 @@ import {
   type AuditPayload,
 } from "@cluster-os/admission";
 import { quantity } from "@cluster-os/std";
-import { parseFormat, parseWords } from "../arguments.ts";
-import { CommandError, UsageError, type Command, type Context } from "../command.ts";
+import { command, OUTPUT, type Command } from "../command-line/command.ts";
+import { CommandError, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
 import { findServer } from "../site.ts";
 
-export const audit: Command = {
-  name: "audit",
-  usage: "[verify] [-o json]",
+const verify: Command = command({
+  summary: "check every entry, and compare the last one with what the members know",
+  details: ["Run it on a server. It exits with 1 and names the first entry that is modified or missing."],
+  async run(_, context) {
+    const result = await examine(context);
+    if (!result.isWhole) throw new CommandError(`entry ${result.brokenAt} is broken: ${result.reason}`);
+    const count = quantity(result.entries.length, "entry", "entries");
+    context.stdout.write(`the audit log is intact: ${count}, back to the genesis record\n`);
+  },
+});
+
+export const audit: Command = command({
   summary: "show or verify the log of admissions, removals, role changes and key rotations",
   details: [
     "Run it on a server. Each entry is signed with the cluster's authority key and contains the hash of the previous entry.",
-    "",
-    "verify              check every entry, and compare the last one with what the members know;",
-    "                    exits with 1 and names the first entry that is modified or missing",
-    "-o, --output json   print JSON",
   ],
-  async run(args, context) {
-    const { positionals, values } = parseWords(
-      args,
-      { output: { type: "string", short: "o" } },
-      { names: ["verify"], optional: 1 },
-    );
-    const [word] = positionals;
-    if (word !== undefined && word !== "verify")
-      throw new UsageError(`unknown subcommand "${word}": expected "verify"`);
-    const format = parseFormat(values.output);
+  flags: OUTPUT,
+  commands: { verify },
+  async run({ print }, context) {
     const result = await examine(context);
-    if (word === "verify") {
-      if (!result.isWhole) throw new CommandError(`entry ${result.brokenAt} is broken: ${result.reason}`);
-      context.stdout.write(
-        `the audit log is intact: ${quantity(result.entries.length, "entry", "entries")}, back to the genesis record\n`,
-      );
-      return 0;
-    }
-    const { entries } = result;
-    if (format === "json") context.stdout.write(`${JSON.stringify(entries.map(plain), undefined, 2)}\n`);
-    else context.stdout.write(renderTable(["NO", "TIME", "EVENT", "BY"], entries.map(row)));
-    if (!result.isWhole)
-      context.stderr.write(`cluster-os: entry ${result.brokenAt} is broken: ${result.reason}\n`);
-    return result.isWhole ? 0 : 1;
+    print(result.entries.map(plain), renderTable(["NO", "TIME", "EVENT", "BY"], result.entries.map(row)));
+    if (!result.isWhole) throw new CommandError(`entry ${result.brokenAt} is broken: ${result.reason}`);
   },
-};
+});
 
 async function examine(context: Context) {
   const api = await findServer(context);

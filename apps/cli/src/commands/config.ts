@@ -1,35 +1,28 @@
 import { checkConfigFile, MAX_CONFIG_FILE_BYTES, type ConfigCheckReport } from "@cluster-os/config";
-import { parseFormat, parseWords } from "../arguments.ts";
-import { UsageError, type Command } from "../command.ts";
+import { command, OUTPUT, type Command } from "../command-line/command.ts";
 
-export const config: Command = {
-  name: "config",
-  usage: "check FILE [-o json]",
+const check: Command = command({
+  summary: "read a cluster-os.yaml as a node or the installer does, and list each problem with its line",
+  args: "FILE",
+  flags: OUTPUT,
+  example: "cluster-os.yaml",
+  async run({ args: [file], flags, print }, { readFile, stderr }) {
+    const report = checkConfigFile(await readFile(file, MAX_CONFIG_FILE_BYTES + 1));
+    if (report.isValid || flags.output === "json") print(report, renderValues(file, report));
+    else stderr.write(renderProblems(file, report));
+    return report.isValid ? 0 : 1;
+  },
+});
+
+export const config: Command = command({
   summary: "validate a config file and print its values",
   details: [
     "It needs no cluster and changes nothing. The join key and the WiFi password are not printed.",
     "The exit code is 1 if the file is invalid or cannot be read.",
-    "",
-    "check FILE          read a cluster-os.yaml as a node or the installer does, and list each problem with its line",
-    "-o, --output json   print JSON",
   ],
-  async run(args, { readFile, stdout, stderr }) {
-    const { values, positionals } = parseWords(
-      args,
-      { output: { type: "string", short: "o" } },
-      { names: ["check", "FILE"], optional: 1 },
-    );
-    const format = parseFormat(values.output);
-    const [word, file] = positionals;
-    if (word !== "check") throw new UsageError(`unknown subcommand "${word}": expected "check"`);
-    if (file === undefined) throw new UsageError("FILE is missing");
-    const report = checkConfigFile(await readFile(file, MAX_CONFIG_FILE_BYTES + 1));
-    if (format === "json") stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
-    else if (report.isValid) stdout.write(renderValues(file, report));
-    else stderr.write(renderProblems(file, report));
-    return report.isValid ? 0 : 1;
-  },
-};
+  flags: OUTPUT,
+  commands: { check },
+});
 
 function renderValues(file: string, report: ConfigCheckReport): string {
   const lines = Object.entries(report.config ?? {}).flatMap(([name, value]) => linesOf(name, value));

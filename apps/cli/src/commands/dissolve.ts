@@ -2,16 +2,14 @@ import { ABANDONED_ANNOTATION, MERGE_OBJECT } from "@cluster-os/api";
 import { tryApi } from "../api-call.ts";
 import { ApiOutageError } from "../api-errors.ts";
 import { annotating } from "../api-objects.ts";
-import { parseWords } from "../arguments.ts";
-import { CommandError, type Command, type Context } from "../command.ts";
-import { waitForServer } from "../kubectl.ts";
+import { command, type Command } from "../command-line/command.ts";
+import { CommandError, type Context } from "../command.ts";
 import type { Host } from "../hosts.ts";
+import { waitForServer } from "../kubectl.ts";
 import { findHost, observe } from "../site.ts";
 import { waitForApi } from "../wait-for-api.ts";
 
-export const dissolve: Command = {
-  name: "dissolve",
-  usage: "[N] [--yes]",
+export const dissolve: Command = command({
   summary: "delete this cluster and move its nodes to another one with the same join key",
   details: [
     "Run it on a server. Use it when two clusters formed separately and both are in use. An unused cluster is merged",
@@ -21,16 +19,12 @@ export const dissolve: Command = {
     "/var/lib/cluster-os/set-aside. The nodes keep their identities and join the other cluster within a few minutes, or when",
     "they are approved there. If the other cluster becomes unreachable first, nothing changes: run the command again.",
     "On a node, omit N. In a lab, N is the machine, for example m2.",
-    "",
-    "--yes   dissolve the cluster; without it, only show what would happen",
   ],
-  async run(args, context) {
-    const { positionals, values } = parseWords(
-      args,
-      { yes: { type: "boolean" } },
-      { names: ["N"], optional: 1 },
-    );
-    const server = await waitForServer([await findHost(positionals[0], context)], context);
+  args: "[N]",
+  flags: { "--yes": "dissolve the cluster; without it, only show what would happen" },
+  example: "--yes",
+  async run({ args: [machine], flags }, context) {
+    const server = await waitForServer([await findHost(machine, context)], context);
     const [seen] = await observe([server]);
     const { clusterId = "", problems = [], members } = seen?.status ?? {};
     if (!problems.some(({ kind }) => kind === "other-cluster")) {
@@ -41,17 +35,16 @@ export const dissolve: Command = {
         },
       );
     }
-    if (values.yes !== true) {
+    if (flags.yes !== true) {
       context.stdout.write(
         `cluster ${clusterId} would be deleted with everything in it, and its ${members?.alive ?? 0} nodes would join the other cluster. To proceed, add --yes\n`,
       );
-      return 0;
+      return;
     }
     await waitForApi(context, () => abandon(server, clusterId, context));
     context.stdout.write(`cluster ${clusterId} dissolves now; its nodes will join the other cluster\n`);
-    return 0;
   },
-};
+});
 
 /**
  * An attempt without a response may have been applied. A retry must then not reach the cluster that the node

@@ -1,15 +1,15 @@
-import { ClusterNode, RETIRING_LABEL, type Retiring, PLACEHOLDER_LABEL } from "@cluster-os/api";
+import { ClusterNode, RETIRING_LABEL, PLACEHOLDER_LABEL, type Retiring } from "@cluster-os/api";
 import { resourceOfDefinition, RESOURCES } from "@cluster-os/kube/resource";
 import { delay } from "@cluster-os/std/drivers";
 import { tryApi, type ApiCall } from "../api-call.ts";
-import { parseWords } from "../arguments.ts";
-import { CommandError, type Command, type Context } from "../command.ts";
+import { command, type Command } from "../command-line/command.ts";
+import { CommandError, type Context } from "../command.ts";
+import type { Observation } from "../hosts.ts";
 import { findServer, kubectlCommand } from "../kubectl.ts";
 import { openProgress } from "../output/progress.ts";
 import { findNode, findSite, observe } from "../site.ts";
 import { StopGuard } from "../storage/guards.ts";
 import { waitForApi } from "../wait-for-api.ts";
-import type { Observation } from "../hosts.ts";
 
 const CLUSTER_NODES = resourceOfDefinition(ClusterNode);
 
@@ -18,9 +18,7 @@ const HAND_OVER_TIMEOUT_MS = 600_000;
 /** After a role change, no worker is a candidate until it reports again. So a lack of candidates counts only after this time. */
 const BLOCKED_MS = 15_000;
 
-export const drain: Command = {
-  name: "drain",
-  usage: "NODE [--anyway] [--yes] [--end]",
+export const drain: Command = command({
   summary: "prepare a node for maintenance",
   details: [
     "Cordons the node and evicts its pods. If it is a server, a worker is promoted to replace it. The node stays a member and",
@@ -28,24 +26,21 @@ export const drain: Command = {
     "A cluster of three nodes has only one server while a node is drained.",
     "With shared storage, it also waits until Ceph can do without the node. If fewer than three nodes store data, /home may",
     "stall while the node is off, and the command asks for confirmation.",
-    "",
-    "--anyway   demote the server even if no worker can replace it, which leaves fewer etcd voters",
-    "--yes      accept that stall without being asked",
-    "--end      the same as `uncordon`",
   ],
-  async run(args, context) {
-    const options = {
-      anyway: { type: "boolean" },
-      yes: { type: "boolean" },
-      end: { type: "boolean" },
-    } as const;
-    const { positionals, values } = parseWords(args, options, { names: ["NODE"] });
-    const node = await findNode(positionals[0] ?? "", context);
-    if (values.end === true) return setRetiring(node, undefined, context);
-    const storage = new StopGuard(node, values.yes === true, context);
+  args: "NODE",
+  flags: {
+    "--anyway": "demote the server even if no worker can replace it, which leaves fewer etcd voters",
+    "--yes": "accept that stall without being asked",
+    "--end": "the same as `uncordon`",
+  },
+  example: "n-k3vq7xw2ma",
+  async run({ args: [word], flags }, context) {
+    const node = await findNode(word, context);
+    if (flags.end === true) return setRetiring(node, undefined, context);
+    const storage = new StopGuard(node, flags.yes === true, context);
     await storage.confirmOutage();
     const progress = openProgress(context.stdout, () => context.clock.now());
-    await setRetiring(node, values.anyway === true ? "anyway" : "when-replaced", context);
+    await setRetiring(node, flags.anyway === true ? "anyway" : "when-replaced", context);
     progress.step(`${node} is cordoned`);
     await evict(node, context);
     progress.step("its pods are evicted");
@@ -59,20 +54,19 @@ export const drain: Command = {
     );
     return 0;
   },
-};
+});
 
-export const uncordon: Command = {
-  name: "uncordon",
-  usage: "NODE",
+export const uncordon: Command = command({
   summary: "return a node to service after `drain`",
   details: [
     "The node accepts workloads again and can become a server. NODE is a node name, or in a lab a machine such as m3.",
   ],
-  async run(args, context) {
-    const { positionals } = parseWords(args, {}, { names: ["NODE"] });
-    return setRetiring(await findNode(positionals[0] ?? "", context), undefined, context);
+  args: "NODE",
+  example: "n-k3vq7xw2ma",
+  async run({ args: [word] }, context) {
+    return setRetiring(await findNode(word, context), undefined, context);
   },
-};
+});
 
 /** Writes the desired state into the node's ClusterNode; the servers and the operator apply it. */
 async function setRetiring(node: string, retiring: Retiring | undefined, context: Context): Promise<number> {

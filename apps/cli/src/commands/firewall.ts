@@ -1,35 +1,25 @@
 import type { FirewallReport } from "@cluster-os/api";
 import { quantity } from "@cluster-os/std";
-import { parseFormat, parseWords } from "../arguments.ts";
-import type { Command } from "../command.ts";
+import { command, OUTPUT, type Command } from "../command-line/command.ts";
 import { findHost } from "../site.ts";
 
-export const firewall: Command = {
-  name: "firewall",
-  usage: "[N] [--dry-run] [-o json]",
+export const firewall: Command = command({
   summary: "show a node's firewall rules",
   details: [
     "It changes nothing. To open a port on every node, set spec.openPorts in the ClusterConfiguration. For one node, set",
     "`firewall` or `openPorts` in /etc/cluster-os/cluster-os.yaml and restart cluster-os-bootstrap.",
     "On a node, omit N. In a lab, N is the machine, for example m2.",
-    "",
-    "--dry-run           show only what a restart with the current config file would change",
-    "-o, --output json   print JSON",
   ],
-  async run(args, context) {
-    const { values, positionals } = parseWords(
-      args,
-      { output: { type: "string", short: "o" }, "dry-run": { type: "boolean" } },
-      { names: ["N"], optional: 1 },
-    );
-    const format = parseFormat(values.output);
-    const host = await findHost(positionals[0], context);
+  args: "[N]",
+  flags: { "--dry-run": "show only what a restart with the current config file would change", ...OUTPUT },
+  example: "--dry-run",
+  async run({ args: [machine], flags, print }, context) {
+    const host = await findHost(machine, context);
     const report = await (await host.api()).firewall();
-    const text = values["dry-run"] === true ? renderChanges(report) : renderFirewall(report);
-    context.stdout.write(format === "json" ? `${JSON.stringify(report, undefined, 2)}\n` : text);
-    return 0;
+    const text = flags["dry-run"] === true ? renderChanges(report) : renderFirewall(report);
+    print(report, text);
   },
-};
+});
 
 /** Renders the active rules with their counters, and the source of each open port. */
 function renderFirewall(report: FirewallReport): string {

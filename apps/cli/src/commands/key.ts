@@ -1,40 +1,34 @@
 import type { GossipKeyReport } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
-import { parseFormat, parseWords } from "../arguments.ts";
-import { CommandError, UsageError, type Command, type Context } from "../command.ts";
+import { isMember, pickBestInformed } from "../best-informed.ts";
+import { command, OUTPUT, type Command } from "../command-line/command.ts";
+import { CommandError, type Context } from "../command.ts";
+import type { Host } from "../hosts.ts";
 import { renderTable } from "../output/table.ts";
 import { findSite, observe } from "../site.ts";
-import type { Host } from "../hosts.ts";
-import { isMember, pickBestInformed } from "../best-informed.ts";
 
 /** A staged key becomes active after 15 s at the latest. */
 const ROTATION_TIMEOUT_MS = 30_000;
 
-export const key: Command = {
-  name: "key",
-  usage: "rotate | status [-o json]",
+export const key: Command = command({
   summary: "show or rotate the ring key, which encrypts gossip",
   details: [
-    "rotate              create a new key and distribute it to all members without interruption; members that are",
-    "                    offline receive it when they return. Revoking a node also rotates the key.",
-    "status              show the newest key and which members have it",
-    "-o, --output json   print JSON",
+    "Members that are offline receive a new key when they return. Revoking a node also rotates the key.",
   ],
-  async run(args, context) {
-    const { values, positionals } = parseWords(
-      args,
-      { output: { type: "string", short: "o" } },
-      { names: ["rotate or status"] },
-    );
-    const format = parseFormat(values.output);
-    const [word] = positionals;
-    if (word !== "rotate" && word !== "status")
-      throw new UsageError(`unknown subcommand "${word}": expected "rotate" or "status"`);
-    const report = word === "rotate" ? await rotate(context) : await readStatus(context);
-    context.stdout.write(format === "json" ? `${JSON.stringify(report, undefined, 2)}\n` : render(report));
-    return 0;
+  flags: OUTPUT,
+  commands: {
+    rotate: reporting("create a new key and distribute it to all members without interruption", rotate),
+    status: reporting("show the newest key and which members have it", readStatus),
   },
-};
+});
+
+function reporting(summary: string, read: (context: Context) => Promise<GossipKeyReport>): Command {
+  return {
+    summary,
+    flags: OUTPUT,
+    run: ({ print }, context) => read(context).then((report) => print(report, render(report))),
+  };
+}
 
 async function rotate(context: Context): Promise<GossipKeyReport> {
   const server = await find(context, "server");

@@ -1,55 +1,50 @@
 import { API_LAN_PORT, ApiAccess, userNamespace } from "@cluster-os/api";
-import { parseWords } from "../arguments.ts";
-import { UsageError, type Command } from "../command.ts";
+import { command, type Command } from "../command-line/command.ts";
+import { UsageError } from "../command.ts";
 import { issueToken, requireEnabledUser, revokeTokens } from "./kubeconfig/credentials.ts";
 import { closeApi, openApi, readAuthority } from "./kubeconfig/endpoint.ts";
 import { renderKubeconfig } from "./kubeconfig/render.ts";
 import { Server } from "./kubeconfig/server.ts";
 
-const TEXT = { type: "string" } as const;
-const FLAG = { type: "boolean" } as const;
-const OPTIONS = { user: TEXT, "expires-in": TEXT, address: TEXT, revoke: FLAG, close: FLAG };
 const SECONDS: Readonly<Record<string, number>> = { m: 60, h: 3600, d: 86_400 };
 
-export const kubeconfig: Command = {
-  name: "kubeconfig",
-  usage: "[--user NAME] [--expires-in TIME] [--address ADDRESS] [--revoke] [--close]",
+export const kubeconfig: Command = command({
   summary: "print a user's kubeconfig, for kubectl and helm on another computer",
   details: [
     "Run it as root on a server. Administrators get the whole cluster, other users the namespace user-NAME.",
     `The first kubeconfig opens port ${API_LAN_PORT} to the LAN, at a floating address that moves if its server fails.`,
-    "",
-    "--user NAME         the user; required except with --close",
-    "--expires-in TIME   from 10m to 365d, in m, h or d (default: 90d)",
-    "--address ADDRESS   set the floating address for all users: an unused IPv4 address, dhcp (the initial",
-    "                    default) or none",
-    "--revoke            revoke all of the user's kubeconfigs",
-    "--close             close the port and give up the address, until the next kubeconfig",
   ],
-  async run(args, context) {
-    const { values } = parseWords(args, OPTIONS);
-    const { user, address, revoke, close } = values;
-    const count = Object.keys(values).length;
+  flags: {
+    "--user NAME": "the user; required except with --close",
+    "--expires-in TIME": "from 10m to 365d, in m, h or d (default: 90d)",
+    "--address ADDRESS":
+      "set the floating address for all users: an unused IPv4 address, dhcp (the initial default) or none",
+    "--revoke": "revoke all of the user's kubeconfigs",
+    "--close": "close the port and give up the address, until the next kubeconfig",
+  },
+  example: "--user ada --expires-in 30d",
+  async run({ flags }, context) {
+    const { user, address, revoke, close } = flags;
+    const count = Object.keys(flags).length;
     if (close) {
       if (count > 1) throw new UsageError("--close takes no other option");
       await closeApi(await Server.find(context));
       context.stdout.write(`Port ${API_LAN_PORT} closes within seconds\n`);
-      return 0;
+      return;
     }
     if (user === undefined) throw new UsageError("--user NAME is missing");
     if (revoke) {
       if (count > 2) throw new UsageError("--revoke takes only --user");
       await revokeTokens(await Server.find(context), user);
       context.stdout.write(`The kubeconfigs of ${user} stop working within ten seconds\n`);
-      return 0;
+      return;
     }
     if (address !== "dhcp" && address !== "none" && !ApiAccess.safeParse({ address }).success)
       throw new UsageError(`--address must be an IPv4 address, dhcp or none, not "${address}"`);
-    const seconds = parseLifetime(values["expires-in"] ?? "90d");
+    const seconds = parseLifetime(flags["expires-in"] ?? "90d");
     await issue(await Server.find(context), user, seconds, address);
-    return 0;
   },
-};
+});
 
 /** The port opens last, so a rejected request opens nothing. */
 async function issue(

@@ -1,18 +1,19 @@
-import type { Command } from "../command.ts";
+import { command, type Command } from "../command-line/command.ts";
 import { findServer, kubectlCommand } from "../kubectl.ts";
 import { findSite } from "../site.ts";
 
-export const kubectl: Command = {
-  name: "kubectl",
-  usage: "ARGUMENTS...",
+export const kubectl: Command = command({
   summary: "run kubectl on a server as the cluster administrator",
   details: [
     "All arguments go to kubectl, and its exit code is returned. File names refer to the server. To use a file from a lab",
     "host, pass it on standard input: `cluster-os kubectl apply -f - < FILE`.",
   ],
-  async run(args, context) {
+  args: "[ARGUMENTS...]",
+  example: "get pods --all-namespaces",
+  verbatim: "all",
+  async run({ args }, context) {
     const { hosts } = await findSite(context);
     const server = await findServer(hosts, context);
     return server.run(kubectlCommand(args));
   },
-};
+});

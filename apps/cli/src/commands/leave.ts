@@ -1,14 +1,12 @@
 import { delay } from "@cluster-os/std/drivers";
-import { parseWords } from "../arguments.ts";
-import type { Command, Context } from "../command.ts";
+import { command, type Command } from "../command-line/command.ts";
+import type { Context } from "../command.ts";
+import type { LocalApi, Host } from "../hosts.ts";
 import { openProgress } from "../output/progress.ts";
 import { findHost } from "../site.ts";
 import { requireOtherReplicas } from "../storage/guards.ts";
-import type { LocalApi, Host } from "../hosts.ts";
 
-export const leave: Command = {
-  name: "leave",
-  usage: "[N] [--anyway]",
+export const leave: Command = command({
   summary: "remove a node from the cluster until `join`",
   details: [
     "The node's pods move to other nodes. It stays out of the cluster across reboots, and keeps its identity and index.",
@@ -17,31 +15,28 @@ export const leave: Command = {
     "The command also fails if the node holds the last copy of shared files, even with --anyway.",
     "To cancel, interrupt the command before the node stops its workloads.",
     "On a node, omit N. In a lab, N is the machine, for example m2.",
-    "",
-    "--anyway   leave without a replacement, so that etcd has fewer voters; the last server cannot leave",
   ],
-  async run(args, context) {
-    const { positionals, values } = parseWords(
-      args,
-      { anyway: { type: "boolean" } },
-      { names: ["N"], optional: 1 },
-    );
-    const host = await findHost(positionals[0], context);
+  args: "[N]",
+  flags: {
+    "--anyway": "leave without a replacement, so that etcd has fewer voters; the last server cannot leave",
+  },
+  async run({ args: [machine], flags }, context) {
+    const host = await findHost(machine, context);
     const api = await host.api();
     await requireOtherReplicas(host, context);
-    await warnOfFewVoters(api, values.anyway === true, context);
+    await warnOfFewVoters(api, flags.anyway === true, context);
     const finished = new AbortController();
     const progressTask = showProgress(host, context, finished.signal);
     try {
-      const { name, clusterId } = await requestLeave(api, values.anyway ?? false);
+      const { name, clusterId } = await requestLeave(api, flags.anyway ?? false);
       context.stdout.write(`${name} has left cluster ${clusterId}\n`);
-      return 0;
+      return;
     } finally {
       finished.abort();
       await progressTask;
     }
   },
-};
+});
 
 /** The warning comes first, because a node that has left cannot see the remaining voters. */
 async function warnOfFewVoters(api: LocalApi, anyway: boolean, context: Context): Promise<void> {

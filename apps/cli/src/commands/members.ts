@@ -1,23 +1,18 @@
 import type { MemberList } from "@cluster-os/api";
-import { parseFormat, parseWords } from "../arguments.ts";
-import { CommandError, type Command, type Context } from "../command.ts";
+import { pickBestInformed } from "../best-informed.ts";
+import { command, OUTPUT, type Command } from "../command-line/command.ts";
+import { CommandError, type Context } from "../command.ts";
 import { findSite, observe } from "../site.ts";
 import { renderMembers } from "../views.ts";
-import { pickBestInformed } from "../best-informed.ts";
 
-export const members: Command = {
-  name: "members",
-  usage: "[-o json]",
+export const members: Command = command({
   summary: "list the nodes with their roles, hardware and health",
-  details: ["-o, --output json   print JSON"],
-  async run(args, context) {
-    const { values } = parseWords(args, { output: { type: "string", short: "o" } });
-    const format = parseFormat(values.output);
+  flags: OUTPUT,
+  async run({ print }, context) {
     const list = await readMembers(context);
-    context.stdout.write(format === "json" ? `${JSON.stringify(list, undefined, 2)}\n` : renderMembers(list));
-    return 0;
+    print(list, renderMembers(list));
   },
-};
+});
 
 async function readMembers(context: Context): Promise<MemberList> {
   const { hosts } = await findSite(context);

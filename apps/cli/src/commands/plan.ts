@@ -1,56 +1,43 @@
 import { AUTOPILOT_PAUSE_ANNOTATION, ROLES_OBJECT, type AutopilotStatus } from "@cluster-os/api";
 import { callApi } from "../api-call.ts";
 import { annotating } from "../api-objects.ts";
-import { parseFormat, parseWords } from "../arguments.ts";
-import { CommandError, type Command, type Context } from "../command.ts";
+import { command, OUTPUT, type Command } from "../command-line/command.ts";
+import { CommandError, type Context } from "../command.ts";
 import { waitForServer } from "../kubectl.ts";
 import { findSite, observe } from "../site.ts";
 import { renderAutopilot } from "../views.ts";
 
-export const plan: Command = {
-  name: "plan",
-  usage: "[-o json]",
+export const plan: Command = command({
   summary: "show autopilot's next change to the control plane, or why it is waiting",
-  details: [
-    "It changes nothing. Use `pause` to stop autopilot from making the change.",
-    "",
-    "-o, --output json   print JSON",
-  ],
-  async run(args, context) {
-    const { values } = parseWords(args, { output: { type: "string", short: "o" } });
-    const format = parseFormat(values.output);
+  details: ["It changes nothing. Use `pause` to stop autopilot from making the change."],
+  flags: OUTPUT,
+  async run({ print }, context) {
     const autopilot = await readPlan(context);
-    context.stdout.write(
-      format === "json" ? `${JSON.stringify(autopilot, undefined, 2)}\n` : renderPlan(autopilot),
-    );
-    return 0;
+    print(autopilot, renderPlan(autopilot));
   },
-};
+});
 
-export const pause: Command = {
-  name: "pause",
-  usage: "[REASON...]",
+export const pause: Command = command({
   summary: "stop autopilot from changing the control plane",
   details: [
     "`status` and `plan` show the reason until you run `resume`. A change that is already in progress continues.",
   ],
-  async run(args, context) {
+  args: "[REASON...]",
+  example: "replacing the switch",
+  verbatim: "except-help",
+  async run({ args }, context) {
     const reason = args.join(" ") || "by hand";
     const done = `Autopilot pauses within seconds. To resume it, run: ${context.program} resume`;
     return setPause(reason, done, context);
   },
-};
+});
 
-export const resume: Command = {
-  name: "resume",
-  usage: "",
+export const resume: Command = command({
   summary: "resume autopilot after `pause`",
-  details: [],
-  run(args, context) {
-    parseWords(args, {});
+  run(_, context) {
     return setPause(null, "Autopilot resumes within seconds.", context);
   },
-};
+});
 
 async function setPause(reason: string | null, done: string, context: Context): Promise<number> {
   const { hosts } = await findSite(context);

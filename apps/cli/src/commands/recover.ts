@@ -1,43 +1,39 @@
 import type { RecoverResponse } from "@cluster-os/api";
-import { parseWords } from "../arguments.ts";
-import { UsageError, type Command, type Context } from "../command.ts";
+import { command, type Command } from "../command-line/command.ts";
+import { UsageError, type Context } from "../command.ts";
 import { findHost } from "../site.ts";
 import { recoverStorage, storageAdvice } from "../storage/recover.ts";
 
-export const recover: Command = {
-  name: "recover",
-  usage: "[N] [--yes] [--from SNAPSHOT] [--storage]",
+export const recover: Command = command({
   summary: "restore the control plane or shared storage after a permanent loss of quorum",
   details: [
     "Run it on a surviving server. It restarts etcd with this server as the only member, from the server's own data or from",
     "a snapshot. Pods keep running, and workers are then promoted automatically. Writes that had not reached this server are",
     "lost. If a lost server returns, it becomes a worker. Previous etcd data is archived in /var/lib/cluster-os/set-aside.",
     "On a node, omit N. In a lab, N is the machine, for example m2.",
-    "",
-    "--yes             recover; without it, only show the current state and what would happen",
-    "--from SNAPSHOT   restore this snapshot, which may be stored on this node or on another running node",
-    "--storage         recover /home, /shared and volumes instead, on any surviving storage node; it needs no API.",
-    "                  On a lost node that has returned, erase its old copy, so that it can store files again",
   ],
-  async run(args, context) {
-    const { positionals, values } = parseWords(
-      args,
-      { yes: { type: "boolean" }, from: { type: "string" }, storage: { type: "boolean" } },
-      { names: ["N"], optional: 1 },
-    );
-    if (values.storage && values.from !== undefined)
+  args: "[N]",
+  flags: {
+    "--yes": "recover; without it, only show the current state and what would happen",
+    "--from SNAPSHOT": "restore this snapshot, which may be stored on this node or on another running node",
+    "--storage":
+      "recover /home, /shared and volumes instead, on any surviving storage node; it needs no API. On a lost node that has returned, erase its old copy, so that it can store files again",
+  },
+  example: "--yes",
+  async run({ args: [machine], flags }, context) {
+    if (flags.storage && flags.from !== undefined)
       throw new UsageError("--from names an etcd snapshot, so it cannot be used with --storage");
-    const host = await findHost(positionals[0], context);
-    const confirmed = values.yes === true;
-    if (values.storage) return recoverStorage(host, confirmed);
+    const host = await findHost(machine, context);
+    const confirmed = flags.yes === true;
+    if (flags.storage) return recoverStorage(host, confirmed);
     const response = await (
       await host.api()
-    ).recover({ confirmed, ...(values.from !== undefined && { source: values.from }) });
+    ).recover({ confirmed, ...(flags.from !== undefined && { source: flags.from }) });
     const lines = [...describe(response, context), ...(await storageAdvice(host, context))];
     context.stdout.write(`${lines.join("\n")}\n`);
     return response.refusal === undefined ? 0 : 1;
   },
-};
+});
 
 function describe(response: RecoverResponse, { program }: Context) {
   const { state, refusal, source, takenAtMs, holders, lost, isDone } = response;

@@ -1,34 +1,24 @@
 import type { RevokeResponse } from "@cluster-os/api";
-import { parseFormat, parseWords } from "../arguments.ts";
-import type { Command } from "../command.ts";
+import { command, OUTPUT, type Command } from "../command-line/command.ts";
 import { findNode, waitForServer } from "../site.ts";
 
-export const revoke: Command = {
-  name: "revoke",
-  usage: "NODE [-o json]",
+export const revoke: Command = command({
   summary: "permanently ban a lost or compromised node",
   details: [
     "Run it on a server. NODE is a node name or public key, or in a lab a machine such as m3. The node loses access to the mesh",
     "and to Kubernetes within seconds, and its key is never admitted again. The join key that it knew is retired. Its disk is",
     "not erased. Revoking a server needs further steps: see docs/guides/revoking-nodes.md.",
     "To remove a node temporarily, use `leave`.",
-    "",
-    "-o, --output json   print JSON",
   ],
-  async run(args, context) {
-    const { positionals, values } = parseWords(
-      args,
-      { output: { type: "string", short: "o" } },
-      { names: ["NODE"] },
-    );
-    const format = parseFormat(values.output);
-    const node = await findNode(positionals[0] ?? "", context);
+  args: "NODE",
+  flags: OUTPUT,
+  example: "n-k3vq7xw2ma",
+  async run({ args: [word], print }, context) {
+    const node = await findNode(word, context);
     const response = await (await waitForServer(context, node)).revoke(node);
-    const text = format === "json" ? JSON.stringify(response, undefined, 2) : describe(response);
-    context.stdout.write(`${text}\n`);
-    return 0;
+    print(response, describe(response));
   },
-};
+});
 
 function describe({ name, wasServer, retiredJoinKeys }: RevokeResponse): string {
   const lines = [`${name} is revoked: it is out of the mesh, and its key is never admitted again`];

@@ -1,35 +1,31 @@
 import type { ClusterStatus } from "@cluster-os/api";
-import { parseFormat, parseWords } from "../arguments.ts";
-import { CommandError, type Command, type Context } from "../command.ts";
+import { pickBestInformed } from "../best-informed.ts";
+import { command, OUTPUT, type Command } from "../command-line/command.ts";
+import { CommandError, type Context } from "../command.ts";
 import { describeEnvironments } from "../environments/summary.ts";
 import { describeJupyter } from "../jupyter/summary.ts";
 import { describeOverview } from "../overview.ts";
 import { findSite, observe, type Site } from "../site.ts";
 import { describeStorage } from "../storage/summary.ts";
 import { renderStatus, type NamedObservation } from "../views.ts";
-import { pickBestInformed } from "../best-informed.ts";
 import { describeRelease } from "./upgrade-release.ts";
 
-export const status: Command = {
-  name: "status",
-  usage: "[-o json]",
+export const status: Command = command({
   summary: "show the cluster's nodes, control plane, mesh, storage, software and problems",
   details: [
     "On a node, it queries that node. On a lab host, it queries all machines.",
     "Root also sees JupyterHub's address, the fingerprint of the cluster's CA and, if there is one, the setup code.",
-    "",
-    "-o, --output json   print JSON; for storage, use `kubectl get sharedfilesystem -o json`",
+    "For storage as JSON, use `kubectl get sharedfilesystem -o json`.",
   ],
-  async run(args, context) {
-    const { values } = parseWords(args, { output: { type: "string", short: "o" } });
-    const format = parseFormat(values.output);
+  flags: OUTPUT,
+  async run({ flags }, context) {
     const site = await findSite(context);
     const seen = await observeWithNames(site);
     const cluster = await readCluster(site, seen);
-    if (format === "json") {
+    if (flags.output === "json") {
       if (cluster === undefined) throw noResponseError(seen, context);
       context.stdout.write(`${JSON.stringify(cluster, undefined, 2)}\n`);
-      return 0;
+      return;
     }
     if (site.kind === "node" && cluster === undefined) throw noResponseError(seen, context);
     context.stdout.write(
@@ -45,9 +41,8 @@ export const status: Command = {
     if (jupyter !== "") context.stdout.write(`\n${jupyter}`);
     const overview = await describeOverview(pickBestInformed(site.hosts, seen), context.clock.wallTime());
     if (overview !== "") context.stdout.write(`\n${overview}`);
-    return 0;
   },
-};
+});
 
 async function observeWithNames(site: Site): Promise<readonly NamedObservation[]> {
   const observations = await observe(site.hosts);

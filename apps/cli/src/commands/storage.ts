@@ -1,54 +1,60 @@
 import { access, constants } from "node:fs/promises";
 import { STORAGE_AGENT_PATH, STORAGE_REPORT_PATH, STORAGE_STATE_DIRECTORY } from "@cluster-os/api";
-import { parseWords } from "../arguments.ts";
-import { CommandError, UsageError, type Command } from "../command.ts";
+import { command, type Command } from "../command-line/command.ts";
+import { CommandError, type Context } from "../command.ts";
 import { addDisk, removeDisk, showDisks } from "./storage/disks.ts";
 import { eraseOld } from "./storage/erase-old.ts";
 import type { StorageHost } from "./storage/host.ts";
 
-const SUBCOMMANDS = ["add-disk", "remove-disk", "erase-old"];
+const YES = { "--yes": "erase without asking" };
 
-export const storage: Command = {
-  name: "storage",
-  usage: "add-disk | remove-disk | erase-old [DISK] [--yes]",
+export const storage: Command = command({
   summary: "add this node's disks to shared storage, or remove them",
-  details: [
-    "Run it as root on the node that has the disk. Without DISK, add-disk and remove-disk list the disks.",
-    "",
-    "add-disk DISK      use a whole disk, such as /dev/sdb; a disk with data is erased only after confirmation,",
-    "                   and the system disk, a disk in use and a backup disk never",
-    "remove-disk DISK   move the data off an added disk, and release it; name a dead disk by its ID",
-    "erase-old          erase this node's data of earlier shared file systems, so that it can store copies again",
-    "",
-    "--yes              erase without asking",
-  ],
-  async run([word, ...args], context) {
-    if (!SUBCOMMANDS.includes(word ?? "")) {
-      const what = word === undefined ? "a subcommand is missing" : `unknown subcommand "${word}"`;
-      throw new UsageError(`${what}: expected ${SUBCOMMANDS.join(", ")}`);
-    }
-    const names = word === "erase-old" ? [] : ["DISK"];
-    const parsed = parseWords(args, { yes: { type: "boolean" } }, { names, optional: names.length });
-    const [disk] = parsed.positionals;
-    // A checkout must never erase the disks of the developer's computer.
-    if (context.lab.isPossible)
-      throw new CommandError("this command works on the disks of a node, and must run there", {
-        hint: `${context.program} shell m1`,
-      });
-    await requireAgent();
-    const host: StorageHost = {
-      context,
-      state: STORAGE_STATE_DIRECTORY,
-      reportPath: STORAGE_REPORT_PATH,
-      scope: { idDirectory: "/dev/disk/by-id" },
-      isConfirmed: parsed.values.yes === true,
-    };
-    if (word === "erase-old") await eraseOld(host);
-    else if (disk === undefined) await showDisks(host);
-    else await (word === "add-disk" ? addDisk(host, disk) : removeDisk(host, disk));
-    return 0;
+  details: ["Run it as root on the node that has the disk."],
+  commands: {
+    "add-disk": diskCommand(addDisk, "use a whole disk", [
+      "A disk with data is erased only after confirmation, and the system disk, a disk in use and a backup disk never.",
+    ]),
+    "remove-disk": diskCommand(removeDisk, "move the data off an added disk, and release it", [
+      "Name a dead disk by its ID.",
+    ]),
+    "erase-old": command({
+      summary: "erase this node's data of earlier shared file systems, so that it can store copies again",
+      flags: YES,
+      run: async ({ flags }, context) => eraseOld(await openHost(context, flags.yes)),
+    }),
   },
-};
+});
+
+function diskCommand(change: typeof addDisk, summary: string, details: readonly string[]): Command {
+  return command({
+    summary,
+    details: [...details, "Without DISK, it lists the disks."],
+    args: "[DISK]",
+    flags: YES,
+    example: "/dev/sdb",
+    async run({ args: [disk], flags }, context) {
+      const host = await openHost(context, flags.yes);
+      await (disk === undefined ? showDisks(host) : change(host, disk));
+    },
+  });
+}
+
+async function openHost(context: Context, isConfirmed = false): Promise<StorageHost> {
+  // A checkout must never erase the disks of the developer's computer.
+  if (context.lab.isPossible)
+    throw new CommandError("this command works on the disks of a node, and must run there", {
+      hint: `${context.program} shell m1`,
+    });
+  await requireAgent();
+  return {
+    context,
+    state: STORAGE_STATE_DIRECTORY,
+    reportPath: STORAGE_REPORT_PATH,
+    scope: { idDirectory: "/dev/disk/by-id" },
+    isConfirmed,
+  };
+}
 
 async function requireAgent(): Promise<void> {
   await access(STORAGE_AGENT_PATH).catch(() => {

@@ -1,9 +1,9 @@
 import { gunzipSync } from "node:zlib";
 import { describeError } from "@cluster-os/std";
-import { parseWords } from "../arguments.ts";
-import { CommandError, UsageError, type Command, type Context } from "../command.ts";
-import { pickServer } from "../kubectl.ts";
+import { command, type Command } from "../command-line/command.ts";
+import { CommandError, UsageError, type Context } from "../command.ts";
 import type { Host } from "../hosts.ts";
+import { pickServer } from "../kubectl.ts";
 import { findSite, observe } from "../site.ts";
 import { writeArchive, type AddReport } from "./support-bundle/archive.ts";
 import { collect, collectNode, Report } from "./support-bundle/collect.ts";
@@ -19,36 +19,28 @@ interface Section {
   readonly read: () => Promise<Report>;
 }
 
-export const supportBundle: Command = {
-  name: "support-bundle",
-  usage: "[FILE] [--report]",
+export const supportBundle: Command = command({
   summary: "collect all nodes' status, logs and settings into one file",
   details: [
     "Run it as root on a server. On a worker, or without bootstrap, it collects only that node. It names what is missing.",
     "Keys, passwords and tokens are left out. Addresses and the names of users, jobs and pods are included.",
-    "",
-    "FILE       a new .tar.gz (default: cluster-os-support-TIME.tar.gz)",
-    "--report   print only this node's part, as JSON",
+    "FILE is a new .tar.gz (default: cluster-os-support-TIME.tar.gz).",
   ],
-  async run(args, context) {
-    const { values, positionals } = parseWords(
-      args,
-      { report: { type: "boolean" } },
-      { names: ["FILE"], optional: 1 },
-    );
-    if (values.report) {
-      if (positionals.length > 0) throw new UsageError("--report takes no FILE");
+  args: "[FILE]",
+  flags: { "--report": "print only this node's part, as JSON" },
+  async run({ args: [file], flags }, context) {
+    if (flags.report) {
+      if (file !== undefined) throw new UsageError("--report takes no FILE");
       context.stdout.write(`${JSON.stringify(await collectNode(context.localHost))}\n`);
-      return 0;
+      return;
     }
     const time = new Date(context.clock.wallTime()).toISOString().replaceAll(/[-:]|\.\d+/g, "");
-    const [path = `cluster-os-support-${time}.tar.gz`] = positionals;
+    const path = file ?? `cluster-os-support-${time}.tar.gz`;
     const sections = await findSections(context);
     await writeArchive(path, (add) => addSections(sections, add, context));
     context.stdout.write(`Wrote ${path}. Look through it before you share it.\n`);
-    return 0;
   },
-};
+});
 
 async function findSections(context: Context): Promise<readonly Section[]> {
   const { kind, hosts } = await findSite(context);

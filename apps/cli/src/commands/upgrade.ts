@@ -1,26 +1,58 @@
 import { basename, resolve } from "node:path";
 import type { UpgradeReport } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
-import { parseFormat, parseWords } from "../arguments.ts";
-import { UsageError, type Command, type Context } from "../command.ts";
+import { command, OUTPUT, type Command, type Values } from "../command-line/command.ts";
+import { UsageError, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
 import { findServer, waitForServer } from "../site.ts";
 import { followRelease, parseMirror, parseTimeout, showRelease } from "./upgrade-release.ts";
 
-const OPTIONS = {
-  "dry-run": { type: "boolean" },
-  debian: { type: "boolean" },
-  mirror: { type: "string" },
-  timeout: { type: "string" },
-  release: { type: "boolean" },
-  yes: { type: "boolean" },
-  output: { type: "string", short: "o" },
-} as const;
+const DRY_RUN = { "--dry-run": "show the plan" };
+const FLAGS = {
+  ...DRY_RUN,
+  "--debian": "install Debian's updates and kernel, from the bundle if there is one",
+  "--mirror URL":
+    "without a bundle: use this Debian archive and URL-security instead of the nodes' apt sources",
+  "--timeout SECONDS": "how long a node has to become healthy before it rolls back (default 600)",
+  "--yes": "accept that a reboot stalls shared storage",
+  "--release": "see `upgrade status`",
+  ...OUTPUT,
+};
 
-export const upgrade: Command = {
-  name: "upgrade",
-  usage:
-    "BUNDLE [--dry-run] [--timeout SECONDS] | --debian [--mirror URL] | kubernetes FILE.deb [--yes] | status [--release] [-o json] | cancel",
+const kubernetes: Command = command({
+  summary: "upgrade by one minor version to the cluster-os-kubernetes package FILE.deb, servers first",
+  details: [
+    "Run it on a server. In a mixed cluster, the package for the other architecture must be beside it.",
+  ],
+  args: "FILE.deb",
+  flags: { "--yes": "start the upgrade", ...DRY_RUN, ...OUTPUT },
+  example: "cluster-os-kubernetes.deb --yes",
+  run({ args: [file], flags }, context) {
+    rejectMirror(flags);
+    return upgradeKubernetes(file, flags.yes === true && !flags["dry-run"], flags.output ?? "text", context);
+  },
+});
+
+const status: Command = command({
+  summary: "show the progress",
+  flags: { "--release": "show only the bundle or Debian update; needed to get it as JSON", ...OUTPUT },
+  run({ flags }, context) {
+    rejectMirror(flags);
+    return showStatus(flags.release === true, flags.output ?? "text", context);
+  },
+});
+
+const cancel: Command = command({
+  summary: "end the upgrade to a bundle or the Debian update; upgraded nodes stay upgraded",
+  flags: OUTPUT,
+  async run({ flags }, context) {
+    rejectMirror(flags);
+    if ("dry-run" in flags) throw new UsageError("cancel has no --dry-run");
+    return showRelease(await (await waitForServer(context)).cancelRelease(), flags.output ?? "text", context);
+  },
+});
+
+export const upgrade: Command = command({
   summary: "upgrade Cluster-OS, Debian or Kubernetes, one node at a time",
   details: [
     "Run it on a server. Nodes fetch the file from each other and are upgraded one at a time, while all others are healthy.",
@@ -30,55 +62,32 @@ export const upgrade: Command = {
     "BUNDLE is the path of a release bundle on that server. Its upgrade starts at once, with the workers. A node is drained",
     "only if it needs a reboot. A node that does not become healthy rolls back, and the upgrade stops.",
     "--debian without a bundle does the same with the updates in each node's apt sources, and leaves out offline workers.",
-    "",
-    "kubernetes FILE.deb   upgrade by one minor version to the cluster-os-kubernetes package FILE.deb, servers first",
-    "                      in a mixed cluster, the package for the other architecture must be beside it",
-    "status                show the progress",
-    "cancel                end the upgrade to a bundle or the Debian update; upgraded nodes stay upgraded",
-    "--dry-run             show the plan",
-    "--debian              install Debian's updates and kernel, from the bundle if there is one",
-    "--mirror URL          without a bundle: use this Debian archive and URL-security instead of the nodes' apt sources",
-    "--timeout SECONDS     how long a node has to become healthy before it rolls back (default 600)",
-    "--release             with status: show only the bundle or Debian update; needed to get it as JSON",
-    "--yes                 with kubernetes: start the upgrade; otherwise: accept that a reboot stalls shared storage",
-    "-o, --output json     print JSON",
   ],
-  async run(args, context) {
-    const names = ["BUNDLE, --debian, kubernetes, status or cancel", "FILE.deb"];
-    const { values, positionals } = parseWords(args, OPTIONS, {
-      names,
-      optional: args.includes("--debian") ? 2 : 1,
-    });
-    const format = parseFormat(values.output);
-    const [word = "", file] = positionals;
-    const confirmed = values["dry-run"] !== true;
-    const yes = values.yes === true;
-    if (positionals.length === 0) {
-      const request = {
-        confirmed,
-        acceptStall: yes,
-        ...parseMirror(values.mirror),
-        ...parseTimeout(values.timeout),
-      };
-      return followRelease(await (await waitForServer(context)).updateDebian(request), format, context);
+  args: "[BUNDLE]",
+  flags: FLAGS,
+  example: "./cluster-os.bundle --dry-run",
+  commands: { kubernetes, status, cancel },
+  async run({ args: [path], flags }, context) {
+    const { output = "text", debian = false, yes = false } = flags;
+    const options = { confirmed: !flags["dry-run"], acceptStall: yes, ...parseTimeout(flags.timeout) };
+    if (path === undefined) {
+      if (!debian) throw new UsageError("BUNDLE, --debian, kubernetes, status or cancel is missing");
+      const request = { ...options, ...parseMirror(flags.mirror) };
+      return followRelease(await (await waitForServer(context)).updateDebian(request), output, context);
     }
-    if (values.mirror !== undefined)
-      throw new UsageError("--mirror applies only to --debian without a bundle");
-    if (word === "kubernetes") return upgradeKubernetes(file, confirmed && yes, format, context);
-    if (file !== undefined || !/^status$|^cancel$|[./]/.test(word))
+    rejectMirror(flags);
+    if (!/[./]/.test(path))
       throw new UsageError(
-        `expected a bundle's path, "kubernetes FILE.deb", "status" or "cancel", not "${args.join(" ")}"`,
+        `expected a bundle's path, "kubernetes FILE.deb", "status" or "cancel", not "${path}"`,
       );
-    if (word === "status") return showStatus(values.release === true, format, context);
-    if (word === "cancel") {
-      if (!confirmed) throw new UsageError("cancel has no --dry-run");
-      return showRelease(await (await waitForServer(context)).cancelRelease(), format, context);
-    }
-    const options = { confirmed, debian: values.debian === true, acceptStall: yes };
-    const request = { bundle: resolve(word), ...options, ...parseTimeout(values.timeout) };
-    return followRelease(await (await waitForServer(context)).upgradeRelease(request), format, context);
+    const request = { bundle: resolve(path), debian, ...options };
+    return followRelease(await (await waitForServer(context)).upgradeRelease(request), output, context);
   },
-};
+});
+
+function rejectMirror({ mirror }: Values<typeof FLAGS>): void {
+  if (mirror !== undefined) throw new UsageError("--mirror applies only to --debian without a bundle");
+}
 
 async function showStatus(
   isReleaseOnly: boolean,
@@ -96,13 +105,11 @@ async function showStatus(
 }
 
 async function upgradeKubernetes(
-  file: string | undefined,
+  file: string,
   confirmed: boolean,
   format: "text" | "json",
   context: Context,
 ): Promise<number> {
-  if (file === undefined)
-    throw new UsageError("FILE.deb is missing: name the cluster-os-kubernetes package to upgrade to");
   const server = await waitForServer(context);
   const report = await server.upgradeKubernetes({ package: resolve(file), confirmed });
   if (confirmed) return watch(format, context);

@@ -8,6 +8,7 @@ import { localHost } from "./local-host.ts";
 /** The dependencies that are the same on a node and in a checkout. `directory` is that of the entry point. */
 export async function processContext(directory: string): Promise<Omit<Context, "program" | "lab">> {
   return {
+    stdin: () => process.stdin,
     stdout: outputTo(process.stdout),
     stderr: outputTo(process.stderr),
     version: (await readPackageVersion(directory)) ?? manifest.version,

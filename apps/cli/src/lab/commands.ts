@@ -1,4 +1,5 @@
-import { CommandTable } from "../commands.ts";
+import type { CommandTable } from "../command-line/tree.ts";
+import { commandTable } from "../commands.ts";
 import { down } from "./commands/down.ts";
 import { heal } from "./commands/heal.ts";
 import { info } from "./commands/info.ts";
@@ -11,17 +12,9 @@ import { start } from "./commands/start.ts";
 import { up } from "./commands/up.ts";
 import type { LabContext } from "./control.ts";
 
-export const CHECKOUT_COMMANDS = new CommandTable<LabContext>([
-  up,
-  down,
-  open,
-  shell,
-  logs,
-  info,
-  kill,
-  start,
-  partition,
-  heal,
-]);
+const commands = { up, down, open, shell, logs, info, kill, start, partition, heal };
 
-export const COMMANDS = CHECKOUT_COMMANDS.all;
+export const CHECKOUT_COMMANDS: CommandTable<LabContext> = commandTable<LabContext>({
+  lab: { summary: "control a test cluster; its commands also work without the word `lab`", commands },
+  ...commands,
+});

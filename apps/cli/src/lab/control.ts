@@ -1,5 +1,6 @@
 import type { DriverName, LanSettings } from "@cluster-os/lab";
-import type { Command, Context } from "../command.ts";
+import type { Command } from "../command-line/command.ts";
+import type { Context } from "../command.ts";
 import type { LabMachine, LabView } from "../hosts.ts";
 
 export interface LabContext extends Context {

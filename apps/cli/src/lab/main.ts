@@ -1,7 +1,7 @@
 /** The entry point of `npx cluster-os` in a checkout: a node's commands, and the lab's. */
 import { resolve } from "node:path";
+import { runCommandLine } from "../command-line/run.ts";
 import { processContext } from "../drivers/process-context.ts";
-import { runCommandLine } from "../run-command-line.ts";
 import { CHECKOUT_COMMANDS } from "./commands.ts";
 import { realLab } from "./drivers/lab.ts";
 

@@ -1,5 +1,5 @@
 import { DEFAULT_LAN, LabError, lanOf, type LanSettings } from "@cluster-os/lab";
-import { parseWhole } from "../arguments.ts";
+import { parseWhole } from "../command-line/parse.ts";
 import { UsageError } from "../command.ts";
 
 export interface NetworkFlags {
@@ -22,7 +22,6 @@ export function parseLan(flags: NetworkFlags): LanSettings | undefined {
     if (subnet === undefined && delay === undefined) return undefined;
     throw new UsageError("--lan-subnet and --lease-delay need a router, and --network link-local has none");
   }
-  if (network !== "lan") throw new UsageError(`--network must be lan or link-local, not "${network}"`);
   return {
     subnet: parseSubnet(subnet ?? DEFAULT_LAN.subnet),
     leaseDelaySeconds: parseWhole(delay ?? String(DEFAULT_LAN.leaseDelaySeconds), "--lease-delay", 0, 60),

@@ -1,45 +1,69 @@
 import { NETBOOT_RUN_DIRECTORY } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
-import { parseFormat, parseWords } from "../arguments.ts";
+import { OUTPUT, type Command, type Input, type Values } from "../command-line/command.ts";
 import { CommandError, UsageError, type Context } from "../command.ts";
-import { printer } from "../output/printer.ts";
 import { findSite } from "../site.ts";
-import { systemHost, type NetbootHost } from "./host.ts";
+import { systemHost } from "./host.ts";
 import { serve } from "./server.ts";
 import { parseDuration, start } from "./start.ts";
 import { readStatus, renderStatus } from "./status.ts";
 import { moveToShared } from "./store.ts";
 
-const OUTPUT = { output: { type: "string", short: "o" } } as const;
-const START = { ...OUTPUT, for: { type: "string" }, from: { type: "string" } } as const;
+const START = {
+  "--for DURATION": "how long, such as 90m or 2h; at most 24h (default 1h)",
+  "--from SOURCE": "first import the installer from a stick's device, its image, the ISO or a directory",
+  ...OUTPUT,
+};
 
-export async function runNetboot(
-  [word, ...args]: readonly string[],
+export const SUBCOMMANDS: Readonly<Record<string, Command>> = {
+  start: {
+    summary: "offer the installer; if it is offered already, set a new end",
+    flags: START,
+    example: "--for 2h",
+    run: (input, context) => runNetboot("start", input, context),
+  },
+  status: {
+    summary: "show the end, the address, the offered version and the PCs seen",
+    flags: OUTPUT,
+    run: (input, context) => runNetboot("status", input, context),
+  },
+  stop: {
+    summary: "end the offer and all downloads now",
+    flags: OUTPUT,
+    run: (input, context) => runNetboot("stop", input, context),
+  },
+  serve: {
+    summary: "run cluster-os-netboot.service",
+    isHidden: true,
+    args: "[DIRECTORY]",
+    run: ({ args }, context) => serveAndExit(args[0] ?? NETBOOT_RUN_DIRECTORY, context),
+  },
+  store: {
+    summary: "run cluster-os-netboot-store.service",
+    isHidden: true,
+    async run(_, context) {
+      if (context.lab.isPossible) throw new UsageError("only the systemd unit of a node runs this command");
+      await moveToShared(systemHost(context));
+    },
+  },
+};
+
+async function runNetboot(
+  word: "start" | "status" | "stop",
+  { flags, argv, print }: Input<Values<typeof START>>,
   context: Context,
-  host: NetbootHost = systemHost(context),
 ): Promise<number> {
-  // Only the units call these two.
-  if (word === "serve") return serveAndExit(args[0] ?? NETBOOT_RUN_DIRECTORY, context);
-  if (word === "store" && !context.lab.isPossible) return moveToShared(host).then(() => 0);
-  if (word !== "start" && word !== "status" && word !== "stop") {
-    const what = word === undefined ? "a subcommand is missing" : `unknown subcommand "${word}"`;
-    throw new UsageError(`${what}: expected start, status, stop`);
-  }
-  const values: { output?: string; for?: string; from?: string } = parseWords(
-    args,
-    word === "start" ? START : OUTPUT,
-  ).values;
-  const seconds = parseDuration(values.for ?? "1h");
-  if (values.from === "") throw new UsageError("--from needs a device, a file or a directory");
-  parseFormat(values.output);
-  if (context.lab.isPossible) return forward([word, ...args], context);
+  const host = systemHost(context);
+  const seconds = parseDuration(flags.for ?? "1h");
+  if (flags.from === "") throw new UsageError("--from needs a device, a file or a directory");
+  if (context.lab.isPossible) return forward(argv, context);
   if (word !== "status" && process.getuid?.() !== 0)
     throw new CommandError(`only root can ${word} network boot`, { hint: `sudo cluster-os netboot ${word}` });
-  if (word === "start") await start(host, seconds, values.from, context);
+  if (word === "start") await start(host, seconds, flags.from, context);
   if (word === "stop") await host.unit.stop();
   const nowMs = context.clock.wallTime();
   const status = await readStatus(host, nowMs);
-  printer(values.output, context)(status, renderStatus(status, nowMs));
+  print(status, renderStatus(status, nowMs));
   return 0;
 }
 
@@ -60,5 +84,5 @@ async function forward(args: readonly string[], context: Context): Promise<numbe
     throw new CommandError("network boot runs on a node, and the lab is down", {
       hint: `${context.program} up`,
     });
-  return hosts[0].run(["cluster-os", "netboot", ...args]);
+  return hosts[0].run(["cluster-os", ...args]);
 }

@@ -1,11 +1,9 @@
-import { parseFormat } from "../arguments.ts";
-import type { Context } from "../command.ts";
+import type { Output } from "../command.ts";
 
-/** Returns a function that prints a result as JSON or as text, according to the value of `-o`. */
-export function printer(
-  output: string | undefined,
-  { stdout }: Context,
-): (value: unknown, text: string) => void {
-  const format = parseFormat(output);
-  return (value, text) => stdout.write(`${format === "json" ? JSON.stringify(value, undefined, 2) : text}\n`);
+/** Prints a result as JSON or as text, according to `-o`, and ends the line. */
+export type Print = (value: unknown, text: string) => void;
+
+export function printer(isJson: boolean, stdout: Output): Print {
+  return (value, text) =>
+    stdout.write(`${isJson ? JSON.stringify(value, undefined, 2) : text.replace(/\n$/, "")}\n`);
 }

@@ -10,49 +10,52 @@ import {
   type Choice,
   type Session,
 } from "@cluster-os/backup";
-import { parseWords } from "../../arguments.ts";
+import { command, type Command } from "../../command-line/command.ts";
 import { CommandError, UsageError, type Context } from "../../command.ts";
 import { Server } from "../../commands/kubeconfig/server.ts";
 import { openProgress } from "../../output/progress.ts";
 
-const OPTIONS = {
-  to: { type: "string" },
-  from: { type: "string" },
-  "ignore-space": { type: "boolean" },
-  yes: { type: "boolean" },
-} as const;
-
-/** `cluster-os backup restore`, on a server. */
-export async function restore(args: readonly string[], context: Context): Promise<number> {
-  const { values, positionals } = parseWords(args, OPTIONS, { names: ["PATH"], optional: 1 });
-  const [path] = positionals;
-  if (path === undefined && values.to !== undefined) throw new UsageError("--to needs the PATH to restore");
-  for (const argument of [path, values.to]) if (argument !== undefined) sharedPathOf(argument);
-  restartWithoutLinks();
-  const server = await Server.find(context);
-  await using repository = await openRepository(server);
-  if (!existsSync(join(STORAGE_MOUNT_POINT, "system")))
-    throw new CommandError("cannot restore: this server has not mounted the shared file system", {
-      hint: `wait until \`${context.program} status\` shows that storage is available`,
-    });
-  const choice = { backups: await repository.list(), from: values.from, ignoreSpace: values["ignore-space"] };
-  const session = sessionOf(server, (words, onLine) => repository.run(words, onLine), values.yes === true);
-  try {
-    await (path === undefined
-      ? fillCluster(session, choice, context)
-      : restorePath(session, choice, path, values.to));
-  } finally {
-    session.progress.end();
-  }
-  return 0;
-}
+export const restore: Command = command({
+  summary: "get back a file or directory, or fill a newly installed cluster",
+  details: [
+    "PATH is in /home, /shared or a volume. Without it, the whole cluster is restored; repeat the command after an interruption.",
+  ],
+  args: "[PATH]",
+  flags: {
+    "--to PATH": "restore PATH under this name",
+    "--from ID": "the backup to use (default: the newest)",
+    "--ignore-space": "start although the files seem too large",
+    "--yes": "overwrite what the plan lists without asking",
+  },
+  example: "/home/ada/thesis --to /home/ada/thesis-restored",
+  async run({ args: [path], flags }, context) {
+    if (path === undefined && flags.to !== undefined) throw new UsageError("--to needs the PATH to restore");
+    for (const argument of [path, flags.to]) if (argument !== undefined) sharedPathOf(argument);
+    restartWithoutLinks();
+    const server = await Server.find(context);
+    await using repository = await openRepository(server);
+    if (!existsSync(join(STORAGE_MOUNT_POINT, "system")))
+      throw new CommandError("cannot restore: this server has not mounted the shared file system", {
+        hint: `wait until \`${context.program} status\` shows that storage is available`,
+      });
+    const choice = { backups: await repository.list(), from: flags.from, ignoreSpace: flags["ignore-space"] };
+    const session = sessionOf(server, (words, onLine) => repository.run(words, onLine), flags.yes === true);
+    try {
+      await (path === undefined
+        ? fillCluster(session, choice, context)
+        : restorePath(session, choice, path, flags.to));
+    } finally {
+      session.progress.end();
+    }
+  },
+});
 
 /** On a node, replaces this process, so that neither it nor restic follows a link that another node puts among the downloads. */
 function restartWithoutLinks(): void {
   const [[program], marker] = [WITHOUT_SHARED_LINKS, "CLUSTER_OS_WITHOUT_LINKS"];
   if (process.env[marker] !== undefined || process.getuid?.() !== 0 || !existsSync(program)) return;
-  const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  process.execve?.(program, [...WITHOUT_SHARED_LINKS, ...command], { ...process.env, [marker]: "1" });
+  const argv = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  process.execve?.(program, [...WITHOUT_SHARED_LINKS, ...argv], { ...process.env, [marker]: "1" });
 }
 
 function sessionOf(server: Server, restic: Session["restic"], isConfirmed: boolean): Session {

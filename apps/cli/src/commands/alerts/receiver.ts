@@ -1,5 +1,6 @@
 import { ALERT_RECEIVERS, AlertMail, receiverUrlProblem, type AlertReceiver } from "@cluster-os/api";
-import { parseWhole, parseWords } from "../../arguments.ts";
+import type { Values } from "../../command-line/command.ts";
+import { parseWhole } from "../../command-line/parse.ts";
 import { CommandError, UsageError } from "../../command.ts";
 
 /** A change to one receiver. Null removes a value. */
@@ -11,51 +12,45 @@ export interface ReceiverChange {
 
 type ReadSecret = (what: string) => Promise<string>;
 
-const MAIL_OPTIONS = {
-  to: { type: "string", multiple: true },
-  smtp: { type: "string" },
-  from: { type: "string" },
-  user: { type: "string" },
-  "no-tls": { type: "boolean" },
-} as const;
+export const MAIL_FLAGS = {
+  "--to ADDRESS...": "a recipient",
+  "--smtp HOST[:PORT]": "the mail server; the port defaults to 587",
+  "--from ADDRESS": "the sender; defaults to the user's address, or else the first recipient",
+  "--user NAME": "log in with this name and a password",
+  "--no-tls": "send unencrypted; the port defaults to 25",
+};
+type MailFlags = Values<typeof MAIL_FLAGS>;
 const OPTION_OF_FIELD: Readonly<Record<string, string>> = { to: "--to", sender: "--from" };
 
-export async function parseSetup(args: readonly string[], readSecret: ReadSecret): Promise<ReceiverChange> {
-  // A URL is accepted here, so that the error below can explain it without quoting it.
-  const { positionals } = parseWords(args, MAIL_OPTIONS, { names: ["RECEIVER", "URL"], optional: 2 });
-  const receiver = parseReceiver(positionals[0]);
-  if (receiver === "email") return parseMail(args, readSecret);
-  if (args.length > 1)
-    throw new UsageError(
-      `${receiver} takes no arguments: other users can see those, so enter the URL at the prompt or pipe it in`,
-    );
+export async function parseSetup(
+  word: string,
+  flags: MailFlags,
+  readSecret: ReadSecret,
+): Promise<ReceiverChange> {
+  const receiver = parseReceiver(word);
+  if (receiver === "email") return parseMail(flags, readSecret);
+  if (Object.keys(flags).length > 0)
+    throw new UsageError(`${receiver} takes no options: enter the URL at the prompt or pipe it in`);
   const url = (await readSecret(`${receiver} URL`)).trim();
   const problem = receiverUrlProblem(receiver, url);
   if (problem !== undefined) throw new CommandError(`the ${receiver} URL ${problem}; nothing was changed`);
   return { receiver, setting: true, secret: { [`${receiver}Url`]: url } };
 }
 
-export function parseRemoval([word, ...args]: readonly string[]): ReceiverChange {
+export function parseRemoval(word: string): ReceiverChange {
   const receiver = parseReceiver(word);
-  parseWords(args, {});
   const keys = receiver === "email" ? ["smtpUsername", "smtpPassword"] : [`${receiver}Url`];
   return { receiver, setting: null, secret: Object.fromEntries(keys.map((key) => [key, null])) };
 }
 
-function parseReceiver(word: string | undefined): AlertReceiver {
+function parseReceiver(word: string): AlertReceiver {
   const receiver = ALERT_RECEIVERS.find((name) => name === word);
   if (receiver === undefined) throw new UsageError(`name a receiver: ${ALERT_RECEIVERS.join(", ")}`);
   return receiver;
 }
 
-async function parseMail(args: readonly string[], readSecret: ReadSecret): Promise<ReceiverChange> {
-  const {
-    to,
-    smtp,
-    from,
-    user,
-    "no-tls": isPlain,
-  } = parseWords(args, MAIL_OPTIONS, { names: ["RECEIVER"] }).values;
+async function parseMail(flags: MailFlags, readSecret: ReadSecret): Promise<ReceiverChange> {
+  const { to, smtp, from, user, "no-tls": isPlain } = flags;
   if (to === undefined || smtp === undefined)
     throw new UsageError("email needs --to ADDRESS and --smtp HOST[:PORT]");
   if (isPlain && user !== undefined)

@@ -10,14 +10,13 @@ import {
 } from "@cluster-os/api";
 import { descriptorPath } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { parseWords } from "../../arguments.ts";
-import { CommandError, UsageError, type Context } from "../../command.ts";
+import { command, type Command } from "../../command-line/command.ts";
+import { CommandError, UsageError } from "../../command.ts";
 import { findRepository } from "../../drivers/repository.ts";
 import { parseJson } from "../../json.ts";
-import { printer } from "../../output/printer.ts";
 import { readBundle, writeBundle } from "./bundle.ts";
 import { loadEnvironmentFile } from "./file.ts";
-import { NAME, OUTPUT, parseCuda, parseName, SOURCE, TEXT } from "./input.ts";
+import { parseCuda, parseName, SOURCE } from "./input.ts";
 import type { LocalPackage } from "./local-package.ts";
 import { withStages } from "./progress.ts";
 
@@ -30,27 +29,37 @@ interface Build {
   readonly report: (stage: string, message: string) => void;
 }
 
-export async function build(args: readonly string[], context: Context): Promise<void> {
-  const { values, positionals } = parseWords(args, { ...OUTPUT, ...SOURCE, to: TEXT, lock: TEXT }, NAME);
-  if (values.output?.includes("."))
-    throw new UsageError("-o sets the format; name the file to write with --to");
-  const print = printer(values.output, context);
-  const name = parseName(positionals[0]);
-  const cuda = parseCuda(values.cuda);
-  const file = await loadEnvironmentFile(values.file, context);
-  const { to = ".", lock } = values;
-  const path = (await stat(to).catch(() => undefined))?.isDirectory() ? join(to, `${name}.bundle`) : to;
-  for (const note of file.notes) context.stderr.write(`note: ${note}\n`);
-  const request = { version: 1, ...file.request, cuda } as const;
-  const manifest = await withStages(context, (report) =>
-    buildBundle({ name, path, request, packages: file.packages, lock, report }),
-  );
-  print(
-    { name, path, ...manifest },
-    `Wrote ${path}: version ${manifest.id}, ${storageSizeText(manifest.sizeBytes)}\n` +
-      "Copy it to a server of the cluster, and run `sudo cluster-os env import FILE` there.",
-  );
-}
+export const build: Command = command({
+  summary:
+    "build -f FILE for this computer's architecture and write one file, for a cluster without internet",
+  args: "NAME",
+  flags: {
+    ...SOURCE,
+    "--to FILE": "the file to write (default: NAME.bundle)",
+    "--lock FILE": "use the output of `lock -o json` instead of solving",
+    "-o, --output FORMAT": "text, or json for the manifest",
+  },
+  example: "science -f environment.yml",
+  async run({ args: [word], flags, print }, context) {
+    if (![undefined, "text", "json"].includes(flags.output))
+      throw new UsageError("-o sets the format, text or json; name the file to write with --to");
+    const name = parseName(word);
+    const cuda = parseCuda(flags.cuda);
+    const file = await loadEnvironmentFile(flags.file, context);
+    const { to = ".", lock } = flags;
+    const path = (await stat(to).catch(() => undefined))?.isDirectory() ? join(to, `${name}.bundle`) : to;
+    for (const note of file.notes) context.stderr.write(`note: ${note}\n`);
+    const request = { version: 1, ...file.request, cuda } as const;
+    const manifest = await withStages(context, (report) =>
+      buildBundle({ name, path, request, packages: file.packages, lock, report }),
+    );
+    print(
+      { name, path, ...manifest },
+      `Wrote ${path}: version ${manifest.id}, ${storageSizeText(manifest.sizeBytes)}\n` +
+        "Copy it to a server of the cluster, and run `sudo cluster-os env import FILE` there.",
+    );
+  },
+});
 
 async function buildBundle(build: Build): Promise<EnvironmentManifest> {
   const partial = `${build.path}.part`;

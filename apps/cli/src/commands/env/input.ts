@@ -2,13 +2,13 @@
 import { ENVIRONMENT_NAME, ENVIRONMENT_NAME_RULE, SoftwareEnvironmentSpec } from "@cluster-os/api";
 import { UsageError } from "../../command.ts";
 
-export const NAME = { names: ["NAME"] };
-export const FLAG = { type: "boolean" } as const;
-export const TEXT = { type: "string" } as const;
-export const OUTPUT = { output: { type: "string", short: "o" } } as const;
-export const SOURCE = { file: { type: "string", short: "f" }, cuda: TEXT } as const;
+export const SOURCE = {
+  "-f, --file FILE":
+    "the file, or - for standard input. Local packages that it names are sent too, up to 256 MiB, without hidden files and what .gitignore lists",
+  "--cuda VERSION": "allow packages for this CUDA version, or none (default)",
+};
 
-export function parseName(name = ""): string {
+export function parseName(name: string): string {
   if (ENVIRONMENT_NAME.test(name)) return name;
   throw new UsageError(`${JSON.stringify(name)} cannot be used: ${ENVIRONMENT_NAME_RULE}`);
 }

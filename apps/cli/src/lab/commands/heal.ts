@@ -1,15 +1,10 @@
-import { parseWords } from "../../arguments.ts";
+import { command } from "../../command-line/command.ts";
 import type { LabCommand } from "../control.ts";
 
-export const heal: LabCommand = {
-  name: "heal",
-  usage: "",
+export const heal: LabCommand = command({
   summary: "remove a network partition",
-  details: [],
-  async run(args, context) {
-    parseWords(args, {});
+  async run(_, context) {
     await context.lab.heal();
     context.stdout.write("the partition is removed\n");
-    return 0;
   },
-};
+});

@@ -1,18 +1,16 @@
-import { parseWords } from "../../arguments.ts";
+import { command } from "../../command-line/command.ts";
 import { CommandError } from "../../command.ts";
-import type { LabCommand } from "../control.ts";
 import { findLabMachine } from "../../site.ts";
+import type { LabCommand } from "../control.ts";
 
-export const info: LabCommand = {
-  name: "info",
-  usage: "[N]",
+export const info: LabCommand = command({
   summary: "show the processes, logs and disks of the lab's machines",
   details: [
     "Shows machine N, or all machines. For QEMU machines, it also shows how to connect with SSH and VNC.",
   ],
-  async run(args, context) {
-    const { positionals } = parseWords(args, {}, { names: ["N"], optional: 1 });
-    const [word] = positionals;
+  args: "[N]",
+  example: "m1",
+  async run({ args: [word] }, context) {
     const machines =
       word === undefined ? await context.lab.machines() : [await findLabMachine(word, context)];
     if (machines.length === 0) throw new CommandError("the lab is down", { hint: `${context.program} up` });
@@ -21,6 +19,5 @@ export const info: LabCommand = {
       for (const { name, value } of await machine.resources())
         context.stdout.write(`  ${`${name}:`.padEnd(11)} ${value}\n`);
     }
-    return 0;
   },
-};
+});

@@ -1,22 +1,20 @@
-import { parseWords } from "../../arguments.ts";
-import type { LabCommand } from "../control.ts";
+import { command } from "../../command-line/command.ts";
 import { findLabMachine } from "../../site.ts";
+import type { LabCommand } from "../control.ts";
 
-export const kill: LabCommand = {
-  name: "kill",
-  usage: "N",
+export const kill: LabCommand = command({
   summary: "cut the power of machine N",
   details: [
     "The machine stops at once, without flushing its disk or notifying other nodes. Its disk is kept.",
   ],
-  async run(args, context) {
-    const { positionals } = parseWords(args, {}, { names: ["N"] });
-    const machine = await findLabMachine(positionals[0] ?? "", context);
+  args: "N",
+  example: "m1",
+  async run({ args: [word] }, context) {
+    const machine = await findLabMachine(word, context);
     const wasRunning = await machine.isRunning();
     await machine.kill();
     context.stdout.write(
       wasRunning ? `${machine.name} is powered off\n` : `${machine.name} was already off\n`,
     );
-    return 0;
   },
-};
+});

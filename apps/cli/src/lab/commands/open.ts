@@ -1,30 +1,24 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
-import { parseWhole, parseWords } from "../../arguments.ts";
+import { command } from "../../command-line/command.ts";
+import { parseWhole } from "../../command-line/parse.ts";
 import { CommandError } from "../../command.ts";
-import type { LabCommand, LabContext } from "../control.ts";
+import type { LabMachine } from "../../hosts.ts";
 import { hasJupyter } from "../../jupyter/read.ts";
 import { describeLogin, OPEN_PORT } from "../../jupyter/summary.ts";
-import type { LabMachine } from "../../hosts.ts";
+import type { LabCommand, LabContext } from "../control.ts";
 
 const HTTPS_PORT = 443;
 
-export const open: LabCommand = {
-  name: "open",
-  usage: "[--port N]",
+export const open: LabCommand = command({
   summary: "forward the lab's JupyterHub page to a loopback port of this host",
-  details: [
-    "It runs until Ctrl-C. Each connection goes to the first machine that is running.",
-    "",
-    `--port N            the port on 127.0.0.1 (default ${OPEN_PORT}); 0 picks a free one`,
-  ],
-  async run(args, context) {
-    const { values } = parseWords(args, { port: { type: "string" } });
-    const port = parseWhole(values.port ?? String(OPEN_PORT), "--port", 0, 65_535);
+  details: ["It runs until Ctrl-C. Each connection goes to the first machine that is running."],
+  flags: { "--port N": `the port on 127.0.0.1 (default ${OPEN_PORT}); 0 picks a free one` },
+  async run({ flags }, context) {
+    const port = parseWhole(flags.port ?? String(OPEN_PORT), "--port", 0, 65_535);
     await once(await forwardPage(port, context), "close");
-    return 0;
   },
-};
+});
 
 export async function forwardPage(port: number, context: LabContext): Promise<Server> {
   const { stdout, stderr, program } = context;

@@ -1,25 +1,23 @@
-import { parseWords } from "../../arguments.ts";
+import { command } from "../../command-line/command.ts";
 import { UsageError } from "../../command.ts";
-import type { LabCommand, LabContext } from "../control.ts";
 import { findLabMachine } from "../../site.ts";
+import type { LabCommand, LabContext } from "../control.ts";
 
-export const partition: LabCommand = {
-  name: "partition",
-  usage: "A|B",
+export const partition: LabCommand = command({
   summary: "split the lab's network into isolated groups",
   details: [
     "Separate groups with | and machines with commas: `partition 'm1|m2,m3'` isolates m1. Machines that you do not name",
     "form one more group. A new partition replaces the current one, and `heal` removes it.",
   ],
-  async run(args, context) {
-    const { positionals } = parseWords(args, {}, { names: ["A|B"] });
-    const groups = await parseGroups(positionals[0] ?? "", context);
+  args: "A|B",
+  example: "'m1|m2,m3'",
+  async run({ args: [word] }, context) {
+    const groups = await parseGroups(word, context);
     await context.lab.partition(groups);
     const shown = groups.map((group) => group.map((number) => `m${number}`).join(" ")).join(" | ");
     context.stdout.write(`the network is split: ${shown}\n`);
-    return 0;
   },
-};
+});
 
 async function parseGroups(text: string, context: LabContext): Promise<readonly (readonly number[])[]> {
   const groups = await Promise.all(

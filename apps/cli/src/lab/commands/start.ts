@@ -1,20 +1,18 @@
-import { parseWords } from "../../arguments.ts";
-import type { LabCommand } from "../control.ts";
+import { command } from "../../command-line/command.ts";
 import { findLabMachine } from "../../site.ts";
+import type { LabCommand } from "../control.ts";
 
-export const start: LabCommand = {
-  name: "start",
-  usage: "N",
+export const start: LabCommand = command({
   summary: "power on machine N",
   details: ["The machine boots from its existing disk and rejoins the cluster automatically."],
-  async run(args, context) {
-    const { positionals } = parseWords(args, {}, { names: ["N"] });
-    const machine = await findLabMachine(positionals[0] ?? "", context);
+  args: "N",
+  example: "m1",
+  async run({ args: [word] }, context) {
+    const machine = await findLabMachine(word, context);
     const wasRunning = await machine.isRunning();
     await machine.start();
     context.stdout.write(
       wasRunning ? `${machine.name} is already running\n` : `${machine.name} is booting\n`,
     );
-    return 0;
   },
-};
+});

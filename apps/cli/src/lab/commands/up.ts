@@ -1,24 +1,25 @@
 import { ConfigFileError, durationMs, parseConfigFile } from "@cluster-os/config";
 import { DriverName } from "@cluster-os/lab";
 import { quantity, Timeouts } from "@cluster-os/std";
+import { waitFor } from "@cluster-os/std/drivers";
 import { listClusterNodes } from "../../api-objects.ts";
 import { clusterConfig } from "../../cluster-config.ts";
-import { parseWhole, parseWords } from "../../arguments.ts";
+import { command } from "../../command-line/command.ts";
+import { parseWhole } from "../../command-line/parse.ts";
 import { UsageError, CommandError } from "../../command.ts";
-import type { LabCommand, LabContext, LabDriver, LabUpOptions } from "../control.ts";
-import { describeMachine, isFormed, readyNodes, remember, describeChanges } from "../formation.ts";
+import type { LabMachine, Host, Observation } from "../../hosts.ts";
 import { showFirstLogin } from "../../jupyter/summary.ts";
 import { kubectlCommand, pickServer, waitForServer } from "../../kubectl.ts";
+import { openProgress, type Progress } from "../../output/progress.ts";
+import { observe } from "../../site.ts";
+import { renderMesh } from "../../views.ts";
+import type { LabCommand, LabContext, LabUpOptions } from "../control.ts";
+import { waitForSharedHome } from "../first-mount.ts";
+import { describeMachine, isFormed, readyNodes, remember, describeChanges } from "../formation.ts";
 import { useLabMirror } from "../mirror.ts";
+import { runMpiJob } from "../mpi-job.ts";
 import { parseLan } from "../network.ts";
 import { parseStorageSizes } from "../storage-sizes.ts";
-import { openProgress, type Progress } from "../../output/progress.ts";
-import { runMpiJob } from "../mpi-job.ts";
-import { observe } from "../../site.ts";
-import { waitForSharedHome } from "../first-mount.ts";
-import type { LabMachine, Host, Observation } from "../../hosts.ts";
-import { renderMesh } from "../../views.ts";
-import { waitFor } from "@cluster-os/std/drivers";
 
 const MAX_NODES = 50;
 
@@ -41,81 +42,69 @@ interface Pace {
   readonly queriesEarly: boolean;
 }
 
-export const up: LabCommand = {
-  name: "up",
-  usage:
-    "[--nodes N] [--driver nspawn|uml|qemu] [--features LIST] [--storage-sizes LIST] [--expect N] [--max-servers N] [--failed-server-grace TIME] [--network lan|link-local] [--lan-subnet CIDR] [--lease-delay SECONDS] [--bridge NAME] [--config-line LINE]... [--timeout SECONDS] [--mpi | --no-wait]",
+export const up: LabCommand = command({
   summary: "start a lab on this host and wait until its cluster is ready",
   details: [
     "Needs root. It builds missing packages and images first. If the lab is already running, it only waits.",
-    "",
-    "--nodes N           number of machines, 1 to 50 (default 3)",
-    "--driver DRIVER     nspawn: systemd containers (default); uml: User-Mode Linux guests, with their own kernel;",
-    "                    qemu: virtual machines with the shipped kernel. CLUSTER_OS_DRIVER sets the default.",
-    "--features LIST     feature packages to install: all (default), none, or names such as storage, separated by",
-    "                    commas. CLUSTER_OS_FEATURES sets the default. With qemu, the default is none.",
-    "--storage-sizes LIST",
-    "                    each machine's space for shared storage, for example 12Gi,3Gi,2Gi (default: 3Gi each)",
-    "--expect N          number of machines that create the cluster; the others join it (default: all).",
-    "                    With 0, the machines that discover each other create it.",
-    "--max-servers N     maximum number of control-plane nodes: 1, 3 or 5 (default 5)",
-    "--timeout SECONDS   how long to wait for all nodes to be Ready (default 600; with uml 1800, with qemu 3600)",
-    "--failed-server-grace TIME",
-    "                    how long autopilot waits before it replaces a failed server, for example 20s (default 5m).",
-    "                    CLUSTER_OS_FAILED_SERVER_GRACE sets the default.",
-    "--network KIND      lan: a router provides IPv4 leases, a default route and a name server, and a laptop is on",
-    "                    the same network (default); link-local: a bare switch, with IPv6 link-local addresses only",
-    "--lan-subnet CIDR   the LAN's private /24 (default 192.168.77.0/24)",
-    "--lease-delay SECONDS",
-    "                    how long the router takes to offer a lease, 0 to 60 (default 3)",
-    "--bridge NAME       connect the machines to this existing bridge of the host, without the lab's router. Their MAC",
-    "                    addresses follow from CLUSTER_OS_LAB, so give each lab on that network its own name.",
-    "--config-line LINE  a line to append to every node's config file; can be repeated",
-    "--mpi               finish by running an MPI job on all nodes with SLURM",
-    "--no-wait           return once the machines have started; run `up` again to wait for the cluster",
   ],
-  async run(args, context) {
-    const { values } = parseWords(args, {
-      nodes: { type: "string" },
-      driver: { type: "string" },
-      features: { type: "string" },
-      "storage-sizes": { type: "string" },
-      timeout: { type: "string" },
-      expect: { type: "string" },
-      "max-servers": { type: "string" },
-      "failed-server-grace": { type: "string" },
-      network: { type: "string" },
-      "lan-subnet": { type: "string" },
-      "lease-delay": { type: "string" },
-      bridge: { type: "string" },
-      "config-line": { type: "string", multiple: true },
-      mpi: { type: "boolean" },
-      "no-wait": { type: "boolean" },
-    });
-    if (values.mpi && values["no-wait"])
+  flags: {
+    "--nodes N": "number of machines, 1 to 50 (default 3)",
+    "--driver DRIVER": {
+      help: "systemd containers (default, unless CLUSTER_OS_DRIVER is set), User-Mode Linux guests with their own kernel, or virtual machines with the shipped kernel",
+      choices: DriverName.options,
+    },
+    "--features LIST":
+      "feature packages to install: all (default), none, or names such as storage, separated by commas. CLUSTER_OS_FEATURES sets the default. With qemu, the default is none.",
+    "--storage-sizes LIST":
+      "each machine's space for shared storage, for example 12Gi,3Gi,2Gi (default: 3Gi each)",
+    "--expect N":
+      "number of machines that create the cluster; the others join it (default: all). With 0, the machines that discover each other create it.",
+    "--max-servers N": {
+      help: "maximum number of control-plane nodes (default 5)",
+      choices: ["1", "3", "5"],
+    },
+    "--timeout SECONDS":
+      "how long to wait for all nodes to be Ready (default 600; with uml 1800, with qemu 3600)",
+    "--failed-server-grace TIME":
+      "how long autopilot waits before it replaces a failed server, for example 20s (default 5m). CLUSTER_OS_FAILED_SERVER_GRACE sets the default.",
+    "--network KIND": {
+      help: "a network with a laptop and a router for IPv4 leases, a default route and names (default), or a bare switch with only IPv6 link-local addresses",
+      choices: ["lan", "link-local"],
+    },
+    "--lan-subnet CIDR": "the LAN's private /24 (default 192.168.77.0/24)",
+    "--lease-delay SECONDS": "how long the router takes to offer a lease, 0 to 60 (default 3)",
+    "--bridge NAME":
+      "connect the machines to this existing bridge of the host, without the lab's router. Their MAC addresses follow from CLUSTER_OS_LAB, so give each lab on that network its own name.",
+    "--config-line LINE...": "a line to append to every node's config file",
+    "--mpi": "finish by running an MPI job on all nodes with SLURM",
+    "--no-wait": "return once the machines have started; run `up` again to wait for the cluster",
+  },
+  example: "--nodes 5 --features storage",
+  async run({ flags }, context) {
+    if (flags.mpi && flags["no-wait"])
       throw new UsageError(
         "--mpi and --no-wait cannot be combined, because the MPI job needs a ready cluster",
       );
-    const nodes = parseWhole(values.nodes ?? "3", "--nodes", 1, MAX_NODES);
-    const expect = parseWhole(values.expect ?? String(nodes), "--expect", 0, nodes);
-    const driver = parseDriver(values.driver) ?? context.lab.defaultDriver;
+    const nodes = parseWhole(flags.nodes ?? "3", "--nodes", 1, MAX_NODES);
+    const expect = parseWhole(flags.expect ?? String(nodes), "--expect", 0, nodes);
+    const driver = flags.driver ?? context.lab.defaultDriver;
     const pace = paceOf(context.lab.timeoutScale(driver));
-    const timeoutMs = parseWhole(values.timeout ?? String(pace.timeoutS), "--timeout", 1, 86_400) * 1000;
-    const grace = parseGrace(values["failed-server-grace"] ?? context.lab.failedServerGrace);
-    const maxServers = parseMaxServers(values["max-servers"]);
-    const lan = parseLan(values);
-    const storageSizes = parseStorageSizes(values["storage-sizes"], nodes);
+    const timeoutMs = parseWhole(flags.timeout ?? String(pace.timeoutS), "--timeout", 1, 86_400) * 1000;
+    const grace = parseGrace(flags["failed-server-grace"] ?? context.lab.failedServerGrace);
+    const maxServers = flags["max-servers"] && Number(flags["max-servers"]);
+    const lan = parseLan(flags);
+    const storageSizes = parseStorageSizes(flags["storage-sizes"], nodes);
     const config = clusterConfig({
       expect: expect === 0 ? undefined : expect,
       rng: context.rng,
       timeoutScale: pace.timeoutScale,
       ...(grace !== undefined && { failedServerGrace: grace }),
       ...(maxServers !== undefined && { maxServers }),
-      extraLines: values["config-line"] ?? [],
+      extraLines: flags["config-line"] ?? [],
     });
     const timeouts = new Timeouts(checkConfig(config).patience);
     const progress = openProgress(context.stdout, () => context.clock.now());
-    const { features, bridge } = values;
+    const { features, bridge } = flags;
     const options = {
       driver,
       nodes,
@@ -126,9 +115,9 @@ export const up: LabCommand = {
       ...(storageSizes && { storageSizes }),
     };
     const machines = await bootOrFind(options, progress, context);
-    if (values["no-wait"] === true) {
+    if (flags["no-wait"] === true) {
       progress.end();
-      return 0;
+      return;
     }
     try {
       await becomeReady(machines, { timeoutMs, pace, progress, context });
@@ -138,29 +127,16 @@ export const up: LabCommand = {
     const server = await waitForServer(machines, context);
     await showCluster(server, context);
     await useLabMirror(server, context);
-    if (values.mpi) await runMpiJob(machines, timeouts, context);
+    if (flags.mpi) await runMpiJob(machines, timeouts, context);
     await waitForSharedHome(machines, timeouts, context);
     await showFirstLogin(server, context);
     suggest(context);
-    return 0;
   },
-};
-
-function parseDriver(text: string | undefined): LabDriver | undefined {
-  const { success, data } = DriverName.optional().safeParse(text);
-  if (success) return data;
-  throw new UsageError(`--driver must be one of ${DriverName.options.join(", ")}, not "${text}"`);
-}
+});
 
 function parseGrace(text: string | undefined): string | undefined {
   if (text === undefined || Number.isFinite(durationMs(text))) return text;
   throw new UsageError(`--failed-server-grace must be a duration such as 20s, 5m or 1h, not "${text}"`);
-}
-
-function parseMaxServers(text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  if (["1", "3", "5"].includes(text)) return Number(text);
-  throw new UsageError(`--max-servers must be 1, 3 or 5, not "${text}"`);
 }
 
 function checkConfig(config: string): ReturnType<typeof parseConfigFile> {

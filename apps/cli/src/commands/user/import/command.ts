@@ -1,63 +1,62 @@
-import { parseWords } from "../../../arguments.ts";
+import { command, NO_WAIT, OUTPUT, type Command } from "../../../command-line/command.ts";
 import { CommandError, UsageError, type Context } from "../../../command.ts";
-import { printer } from "../../../output/printer.ts";
 import { GroupApi } from "../../group/api.ts";
 import { issueLinks } from "../links.ts";
-import type { Input } from "../password.ts";
 import { applyPlan, readState, waitForAccounts } from "./apply.ts";
 import { groupsProblem, readPeople } from "./people.ts";
 import { planImport, type Plan } from "./plan.ts";
 import { MAX_SHEET_BYTES } from "./sheet.ts";
 import { importView, renderLinks, renderPlan } from "./view.ts";
 
-type ImportContext = Context & { readonly stdin: () => Input };
-
 const MAX_PROBLEMS = 20;
-const FLAG = { type: "boolean" } as const;
-const OPTIONS = {
-  output: { type: "string", short: "o" },
-  group: { type: "string", multiple: true },
-  "dry-run": FLAG,
-  "new-links": FLAG,
-  "no-wait": FLAG,
-  yes: FLAG,
-} as const;
 
-/** `cluster-os user import FILE` */
-export async function importUsers(args: readonly string[], context: ImportContext): Promise<void> {
-  const { values, positionals } = parseWords(args, OPTIONS, { names: ["FILE"] });
-  const print = printer(values.output, context);
-  const [path = ""] = positionals;
-  const { group = [] } = values;
-  const usage = groupsProblem(group);
-  if (usage !== undefined) throw new UsageError(usage);
-  const { people, notes, problems } = readPeople(await context.readFile(path, MAX_SHEET_BYTES + 1));
-  rejectProblems(path, problems);
+export const importUsers: Command = command({
+  summary: "add the people in a CSV file, and print their links",
+  details: [
+    "The columns are user name or email, and optionally full name, group and ssh key. The limits are 500 people and 256 KiB.",
+  ],
+  args: "FILE",
+  flags: {
+    "--group NAME...": "add everyone to this group, and create it if needed",
+    "--dry-run": "only show the plan",
+    "--new-links": "replace the links that have not been used",
+    "--yes": "do not ask for confirmation",
+    ...NO_WAIT,
+    ...OUTPUT,
+  },
+  example: "class.csv --group course",
+  async run({ args: [path], flags, print }, context) {
+    const { group = [] } = flags;
+    const usage = groupsProblem(group);
+    if (usage !== undefined) throw new UsageError(usage);
+    const { people, notes, problems } = readPeople(await context.readFile(path, MAX_SHEET_BYTES + 1));
+    rejectProblems(path, problems);
 
-  const groups = await GroupApi.open(context);
-  const api = groups.users;
-  const hub = await api.jupyterHub();
-  // During an upgrade, the API may not serve groups yet.
-  const hasGroups = group.length > 0 || people.some((person) => person.groups.length > 0);
-  const state = await readState(api, hasGroups ? groups : undefined, context);
-  const plan = planImport(people, group, values["new-links"] ? { ...state, withLink: new Set() } : state);
-  rejectProblems(path, plan.problems);
-  // The plan stays visible when the links are redirected to a file.
-  const screen = values["dry-run"] && values.output !== "json" ? context.stdout : context.stderr;
-  screen.write(notes.map((note) => `${note}\n`).join("") + renderPlan(plan, hub !== undefined));
-  if (values["dry-run"]) return print(importView(plan), "This was a dry run; nothing was changed.");
-  if (!values.yes) await confirmPlan(plan, context);
+    const groups = await GroupApi.open(context);
+    const api = groups.users;
+    const hub = await api.jupyterHub();
+    // During an upgrade, the API may not serve groups yet.
+    const hasGroups = group.length > 0 || people.some((person) => person.groups.length > 0);
+    const state = await readState(api, hasGroups ? groups : undefined, context);
+    const plan = planImport(people, group, flags["new-links"] ? { ...state, withLink: new Set() } : state);
+    rejectProblems(path, plan.problems);
+    // The plan stays visible when the links are redirected to a file.
+    const screen = flags["dry-run"] && flags.output !== "json" ? context.stdout : context.stderr;
+    screen.write(notes.map((note) => `${note}\n`).join("") + renderPlan(plan, hub !== undefined));
+    if (flags["dry-run"]) return print(importView(plan), "This was a dry run; nothing was changed.");
+    if (!flags.yes) await confirmPlan(plan, context);
 
-  const withoutPassword = await applyPlan(plan, state, api, groups);
-  const links = hub && (await issueLinks(api, hub, withoutPassword, context));
-  const noHub = `Without JupyterHub there are no links. Set passwords with: ${context.program} user passwd NAME`;
-  // Only digests are stored, so the links are printed before anything else can fail.
-  print(importView(plan, links), links ? renderLinks(plan, links) : noHub);
-  if (values["no-wait"]) return;
-  context.stderr.write("Waiting for the accounts on the nodes ...\n");
-  await waitForAccounts(plan, api, context);
-  context.stderr.write("The accounts are ready.\n");
-}
+    const withoutPassword = await applyPlan(plan, state, api, groups);
+    const links = hub && (await issueLinks(api, hub, withoutPassword, context));
+    const noHub = `Without JupyterHub there are no links. Set passwords with: ${context.program} user passwd NAME`;
+    // Only digests are stored, so the links are printed before anything else can fail.
+    print(importView(plan, links), links ? renderLinks(plan, links) : noHub);
+    if (flags["no-wait"]) return;
+    context.stderr.write("Waiting for the accounts on the nodes ...\n");
+    await waitForAccounts(plan, api, context);
+    context.stderr.write("The accounts are ready.\n");
+  },
+});
 
 function rejectProblems(path: string, problems: readonly string[]): void {
   if (problems.length === 0) return;
@@ -70,7 +69,7 @@ function rejectProblems(path: string, problems: readonly string[]): void {
 }
 
 /** A script needs --yes only to hand over the files of a removed user or group. */
-async function confirmPlan({ steps, restored }: Plan, { confirm, stdin }: ImportContext): Promise<void> {
+async function confirmPlan({ steps, restored }: Plan, { confirm, stdin }: Context): Promise<void> {
   const hasChanges = steps.some(({ existing, joins }) => !existing || joins.length > 0);
   const needsConfirmation = restored.length > 0 || (hasChanges && stdin().isTTY === true);
   if (!needsConfirmation || (await confirm?.("Import?"))) return;
