@@ -75,7 +75,7 @@ const layerOf = (project: string): Layer => {
   return tags[0]?.slice("layer:".length) as Layer;
 };
 /** Edge libraries that, like cores, have side effects only in src/drivers/. Their index exports both parts. */
-const SERVICES = ["libs/backup"];
+const SERVICES = ["libs/backup", "libs/netboot"];
 const pureDirectories = Object.entries(nodes)
   .filter(([project]) => ["base", "core", "test"].includes(layerOf(project)))
   .map(([, { data }]) => data.root)

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { execa } from "execa";
 import { scenario } from "../../support/scenario.ts";
 
-const CLI = join(import.meta.dirname, "../../../apps/cli");
+const PROJECT = join(import.meta.dirname, "../../../libs/netboot");
 
 scenario({ nodes: 0, minutes: 5, diskGib: 1 });
 
@@ -10,6 +10,6 @@ scenario({ nodes: 0, minutes: 5, diskGib: 1 });
 describe("the server of network boot", () => {
   it("responds to PXE clients through the firewall, and expires automatically", async function () {
     this.timeout(900_000);
-    await execa(process.execPath, ["../../tools/test/mocha.ts", "test/netboot/real.suite.ts"], { cwd: CLI });
+    await execa(process.execPath, ["../../tools/test/mocha.ts", "test/real.suite.ts"], { cwd: PROJECT });
   });
 });

@@ -1,13 +1,11 @@
 import { NETBOOT_RUN_DIRECTORY } from "@cluster-os/api";
+import { moveToShared, parseDuration, readStatus, serve, start } from "@cluster-os/netboot";
 import { describeError } from "@cluster-os/std";
 import { OUTPUT, type Command, type Input, type Values } from "../command-line/command.ts";
 import { CommandError, UsageError, type Context } from "../command.ts";
 import { findSite } from "../site.ts";
 import { systemHost } from "./host.ts";
-import { serve } from "./server.ts";
-import { parseDuration, start } from "./start.ts";
-import { readStatus, renderStatus } from "./status.ts";
-import { moveToShared } from "./store.ts";
+import { renderStatus } from "./status.ts";
 
 const START = {
   "--for DURATION": "how long, such as 90m or 2h; at most 24h (default 1h)",

@@ -3,10 +3,10 @@ import { createHash } from "node:crypto";
 import { open, readdir, rename } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { json } from "node:stream/consumers";
+import { CommandError } from "@cluster-os/std";
 import { descriptorPath, makeDirectoryWithoutLinks, openFileWithoutLinks } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { z } from "zod";
-import { CommandError } from "../command.ts";
 import { chunksOf, directoryDigest } from "./digests.ts";
 
 const SQUASHFS = "filesystem.squashfs";

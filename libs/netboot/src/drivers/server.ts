@@ -6,16 +6,21 @@ import { uptime } from "node:os";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { NETBOOT_HTTP_PORT, NETBOOT_PORTS, NETBOOT_PORTS_PATH, type NetbootPc } from "@cluster-os/api";
-import { describeError } from "@cluster-os/std";
+import { CommandError, describeError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { CommandError, type Output } from "../command.ts";
-import { isStartLine, LOADERS, offeredMac, renderDnsmasq } from "./dnsmasq.ts";
+import { isStartLine, LOADERS, offeredMac, renderDnsmasq } from "../dnsmasq.ts";
 import { createHttpServer, openRoutes } from "./http.ts";
-import { FINISH_SECONDS, Offer, offerPath, readJson, reportPath, type ServerReport } from "./offer.ts";
-import { macOf, stageOf, withSighting } from "./sightings.ts";
+import { FINISH_SECONDS, Offer, offerPath, reportPath, type ServerReport } from "../offer.ts";
+import { isInstalling } from "../plan.ts";
+import { readJson } from "./read-json.ts";
+import { macOf, stageOf, withSighting } from "../sightings.ts";
 
 const TICK_MS = 500;
+
+interface Output {
+  write(text: string): void;
+}
 
 interface Dnsmasq {
   readonly hasExited: () => boolean;
@@ -47,10 +52,8 @@ export async function serve(run: string, log: Output): Promise<void> {
     await stay("on", NETBOOT_PORTS, () => uptime() < endsAt() && !dnsmasq.hasExited());
     if (dnsmasq.hasExited()) throw new CommandError("dnsmasq has exited, so network boot has ended");
     await dnsmasq.stop();
-    const isInstalling = ({ stage, seenAt }: NetbootPc): boolean =>
-      ["downloading", "installing"].includes(stage) &&
-      Date.now() - Date.parse(seenAt) < FINISH_SECONDS * 1000;
-    const holds = (): boolean => uptime() < endsAt() + FINISH_SECONDS && pcs.some(isInstalling);
+    const holds = (): boolean =>
+      uptime() < endsAt() + FINISH_SECONDS && pcs.some((pc) => isInstalling(pc, Date.now()));
     if (offer.packagesDirectory !== undefined) await stay("finishing", [`${NETBOOT_HTTP_PORT}/tcp`], holds);
   } finally {
     // Not left to systemd: a read from stalled storage delays the exit.

@@ -9,20 +9,15 @@ import { Nftables } from "@cluster-os/firewall/drivers";
 import { waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
-import {
-  copyImage,
-  extractPackages,
-  packagesOfBundle,
-  readImage,
-  type Image,
-} from "../../src/netboot/files.ts";
-import { withMedium } from "../../src/netboot/medium.ts";
-import { offerPath, readJson, reportPath, ServerReport, type Offer } from "../../src/netboot/offer.ts";
+import { copyImage, extractPackages, packagesOfBundle, readImage, type Image } from "../src/drivers/files.ts";
+import { withMedium } from "../src/drivers/medium.ts";
+import { offerPath, reportPath, ServerReport, type Offer } from "../src/offer.ts";
+import { readJson } from "../src/drivers/read-json.ts";
 import { sha256, writeBundle, writeImage } from "./fixtures.ts";
 import type { PxeReply, PxeRequest } from "./pxe-client.ts";
 
 const NODE = [process.execPath, "--conditions=@cluster-os/source"];
-const UNIT = join(import.meta.dirname, "../../../../infra/systemd/cluster-os-netboot.service");
+const UNIT = join(import.meta.dirname, "../../../infra/systemd/cluster-os-netboot.service");
 const [SERVER, PC] = ["192.0.2.1", "192.0.2.9"];
 /** dnsmasq uses the name as a tag too. The interface is a veth, because the kernel may lack VLANs. */
 const VLAN = "vlan20-abcdef";
@@ -61,7 +56,13 @@ describe("network boot, with the real dnsmasq and firewall in private namespaces
     const allowed =
       /^CapabilityBoundingSet=(.*)$/m.exec(unit)?.[1]?.toLowerCase().replaceAll("cap_", ",+") ?? "";
     const limits = ["setpriv", "--no-new-privs", `--bounding-set=-all${allowed.replaceAll(" ", "")}`];
-    const program = [...NODE, join(import.meta.dirname, "../../src/main.ts"), "netboot", "serve", run];
+    const program = [
+      ...NODE,
+      join(import.meta.dirname, "../../../apps/cli/src/main.ts"),
+      "netboot",
+      "serve",
+      run,
+    ];
     return execa("ip", ["netns", "exec", node, ...limits, ...program], { reject: false });
   }
 

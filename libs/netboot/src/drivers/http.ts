@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { openFileWithoutLinks } from "@cluster-os/std/drivers";
-import { chunksOf, type VerifiedFiles } from "./digests.ts";
-import { serverUrl } from "./dnsmasq.ts";
+import { chunksOf } from "./digests.ts";
+import { serverUrl } from "../dnsmasq.ts";
 import { IMAGE_FILES, PACKAGE_INDEX, packageNames, readPackages } from "./files.ts";
-import type { Offer } from "./offer.ts";
+import type { Offer, VerifiedFiles } from "../offer.ts";
 
 const MAX_CONNECTIONS = 128;
 const IDLE_MS = 300_000;

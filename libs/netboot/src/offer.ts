@@ -1,9 +1,11 @@
 /** The files through which `cluster-os netboot` and its server communicate. */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { NetbootPc, NetbootStatus } from "@cluster-os/api";
 import { z } from "zod";
-import { VerifiedFiles } from "./digests.ts";
+
+/** The size of each file of a directory, and the digest of each of its chunks. */
+export const VerifiedFiles = z.record(z.string(), z.object({ bytes: z.int(), chunks: z.array(z.string()) }));
+export type VerifiedFiles = z.infer<typeof VerifiedFiles>;
 
 /** Installations that are in progress when the offer ends still need its packages. */
 export const FINISH_SECONDS = 30 * 60;
@@ -34,12 +36,3 @@ export type ServerReport = z.infer<typeof ServerReport>;
 
 export const offerPath = (run: string): string => join(run, "offer.json");
 export const reportPath = (run: string): string => join(run, "server/report.json");
-
-/** Undefined if the file is missing or invalid. It is synchronous, because stalled storage can occupy the thread pool. */
-export function readJson<T>(path: string, schema: z.ZodType<T>): T | undefined {
-  try {
-    return schema.parse(JSON.parse(readFileSync(path, "utf8")));
-  } catch {
-    return undefined;
-  }
-}

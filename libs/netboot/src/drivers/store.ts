@@ -4,12 +4,11 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { netbootBundleMarker } from "@cluster-os/api";
 import { formatSize } from "@cluster-os/disks";
-import { describeError } from "@cluster-os/std";
+import { CommandError, describeError } from "@cluster-os/std";
 import { makeDirectoryWithoutLinks, openFileWithoutLinks } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { CommandError } from "../command.ts";
 import type { Digests } from "./cluster.ts";
-import { verifyFiles, type VerifiedFiles } from "./digests.ts";
+import { verifyFiles } from "./digests.ts";
 import {
   copyImage,
   DamagedError,
@@ -25,6 +24,7 @@ import {
   type Image,
 } from "./files.ts";
 import type { NetbootHost } from "./host.ts";
+import type { VerifiedFiles } from "../offer.ts";
 
 /** The copy may take this fraction of the free shared storage, which belongs to the users. */
 const SHARED_FRACTION = 1 / 5;

@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { mkdtemp, open, realpath, rmdir, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { CommandError } from "@cluster-os/std";
 import { execa } from "execa";
-import { CommandError } from "../command.ts";
 import { readImage, type Image } from "./files.ts";
 
 /** The labels of the volumes that have /live. */

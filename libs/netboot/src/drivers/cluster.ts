@@ -7,7 +7,8 @@ import {
   NETBOOT_PORTS,
   type ServiceStatus,
 } from "@cluster-os/api";
-import { keyOf, RESOURCES, type KubeClient } from "@cluster-os/kube";
+import type { KubeClient } from "@cluster-os/kube";
+import { RESOURCES } from "@cluster-os/kube/resource";
 
 /** The directories in shared storage. */
 export type FileSet = "live" | "packages";
@@ -45,7 +46,9 @@ export function netbootCluster(connect: () => Promise<KubeClient>): NetbootClust
         const ports = heldPorts(service["status"] as ServiceStatus | undefined).filter((port) =>
           NETBOOT_PORTS.includes(port),
         );
-        return ports.length === 0 ? [] : [`${keyOf(service.metadata)} (${ports.join(", ")})`];
+        return ports.length === 0
+          ? []
+          : [`${service.metadata.namespace}/${service.metadata.name} (${ports.join(", ")})`];
       });
     },
   };

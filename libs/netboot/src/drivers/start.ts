@@ -1,37 +1,21 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { NETBOOT_UNIT } from "@cluster-os/api";
-import { describeError } from "@cluster-os/std";
+import { CommandError, describeError, type Clock } from "@cluster-os/std";
 import { delay, writeFileAtomic } from "@cluster-os/std/drivers";
-import { CommandError, UsageError, type Context } from "../command.ts";
-import { LOADERS } from "./dnsmasq.ts";
+import { LOADERS } from "../dnsmasq.ts";
 import type { NetbootHost } from "./host.ts";
 import { withMedium } from "./medium.ts";
-import { Offer, offerPath, readJson, reportPath } from "./offer.ts";
-import { renderPublicConfig } from "./public-config.ts";
-import { readStatus } from "./status.ts";
+import { Offer, offerPath, reportPath } from "../offer.ts";
+import { canContinue } from "../plan.ts";
+import { renderPublicConfig } from "../public-config.ts";
+import { readJson } from "./read-json.ts";
+import { readStatus } from "./read-status.ts";
 import { findShared, importImage, lock, selectImage, selectPackages, type Selection } from "./store.ts";
 
-/** RuntimeMaxSec of the unit must exceed it. */
-const MAX_SECONDS = 24 * 3600;
 const WAIT_MS = 120_000;
-const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 
-type Timing = Pick<Context, "clock" | "pollMs">;
-type Content = Omit<Offer, "startedAt" | "endsAt" | "untilMs">;
-
-export function parseDuration(text: string): number {
-  const [, number = "0", unit = ""] = /^(\d{1,9})([smh])$/.exec(text) ?? [];
-  const seconds = Number(number) * (UNIT_SECONDS[unit] ?? 0);
-  if (seconds === 0)
-    throw new UsageError(
-      `--for must be a positive whole number with s, m or h, such as 90m, not ${JSON.stringify(text)}`,
-    );
-  if (seconds > MAX_SECONDS)
-    throw new UsageError("--for must be at most 24h; start network boot again when you need it");
-  return seconds;
-}
+type Timing = { readonly clock: Clock; readonly pollMs: number };
 
 /** Returns when the installer is offered. An offer of the same content only gets a new end, so that downloads continue. */
 export async function start(
@@ -81,14 +65,6 @@ export async function start(
   await host.unit.stop();
   await write(host.uptime());
   await launch(host, seconds, timing);
-}
-
-function canContinue(running: Offer, content: Content, now: number, seconds: number): boolean {
-  const isSame = isDeepStrictEqual(
-    running,
-    JSON.parse(JSON.stringify({ ...running, packagesDirectory: undefined, ...content })),
-  );
-  return isSame && running.endsAt - now > 5 && now + seconds - running.startedAt <= MAX_SECONDS;
 }
 
 function requirePrograms({ dnsmasq, loaders }: NetbootHost): void {

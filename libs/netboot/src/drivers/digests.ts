@@ -3,13 +3,9 @@ import { createHash, hash } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { openFileWithoutLinks } from "@cluster-os/std/drivers";
-import { z } from "zod";
+import type { VerifiedFiles } from "../offer.ts";
 
 const CHUNK_BYTES = 1 << 20;
-
-/** The size of each file of a directory, and the digest of each of its chunks. */
-export const VerifiedFiles = z.record(z.string(), z.object({ bytes: z.int(), chunks: z.array(z.string()) }));
-export type VerifiedFiles = z.infer<typeof VerifiedFiles>;
 
 /** One digest for a directory, from the SHA-256 of each file by name. */
 export function directoryDigest(files: ReadonlyMap<string, string>): string {
