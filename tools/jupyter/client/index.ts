@@ -86,11 +86,12 @@ export class HubUser {
     return new HubUser(this.#client, hub, this.name, this.#session);
   }
 
-  request(path: string, method = "GET"): Promise<HttpResponse> {
+  request(path: string, method = "GET", json?: object): Promise<HttpResponse> {
     return this.#client.call("request", {
       url: this.#hub + path,
       headers: authorized(this.#session.token),
       method,
+      ...(json && { body: JSON.stringify(json) }),
     });
   }
 
