@@ -32,7 +32,7 @@ endif
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
 .PHONY: help help-all deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-snapshots bench-jupyter bench-environments bench-stick clean \
-	go k3s-program test-k3s bench-addons bench-mpi bench-pool bench-backup test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
+	go k3s-program test-k3s bench-addons bench-mpi bench-pool bench-flush bench-backup test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
 	image usb check-config test-usb test-usb-disks test-usb-pcs test-netboot test-arm64 test-vlan bench-netboot test-vm-all test-vm-jobs test-vm-storage release release-check-tag release-sources release-assets verify-prereqs install-prereqs packer-validate packer-build
 
 # "make help" shows these. "make help-all" shows every target that has a description, under the heading above it.
@@ -145,10 +145,10 @@ test-long: deps ## Run the long scenarios
 test-upgrade: deps ## Upgrade Kubernetes from one minor version to the next on real machines
 	node tools/run-tests/main.ts builds scenarios:upgrade
 
-test-chaos: NODES = 5
-test-chaos: node $(if $(SEED),,test-long) ## Run the long scenarios, then inject random faults for MINUTES on NODES machines; with SEED, only the faults
-	cd e2e && node --conditions=@cluster-os/source chaos/main.ts --seed $(or $(SEED),1) --minutes $(or $(MINUTES),30) \
-	  --nodes $(NODES) --report ../dist/chaos.md
+test-chaos: NODES =
+test-chaos: node $(if $(SEED)$(DRIVER),,test-long) ## Run the long scenarios, then inject random faults for MINUTES on NODES machines; with SEED or DRIVER, only the faults
+	cd e2e && $(addprefix CLUSTER_OS_DRIVER=,$(DRIVER)) node --conditions=@cluster-os/source chaos/main.ts --seed $(or $(SEED),1) --minutes $(or $(MINUTES),30) \
+	  $(addprefix --nodes ,$(NODES)) --report ../dist/chaos.md
 
 ##@ Test on virtual machines
 
@@ -242,6 +242,9 @@ bench-control-plane: node ## Compare formation, server failure and power loss wi
 
 bench-snapshots: deps ## Measure the stall during a snapshot, and three nodes deleting one tree, in the running lab (as root)
 	node --conditions=@cluster-os/source bench/src/snapshots.ts
+
+bench-flush: deps ## Measure the rate of short jobs with and without the flush at their end, in the running lab of guests (as root)
+	node --conditions=@cluster-os/source bench/src/flush.ts
 
 bench-storage: node ## Measure the shared /home: time to mount, stall after a power cut, memory and speed (as root)
 	node --conditions=@cluster-os/source bench/src/storage.ts

@@ -3,6 +3,7 @@ import { delay, waitFor } from "@cluster-os/std/drivers";
 import { create, kubectl, kubectlJson } from "../support/cluster-os.ts";
 import { clusterNodes } from "../support/nodes.ts";
 import { MINUTE_MS, waitForValue } from "../support/scenario.ts";
+import { scaled } from "./deadline.ts";
 import { onMachine } from "../support/slurm.ts";
 import { countBorrowers, loanViolations } from "./loan-invariants.ts";
 import { log } from "./log.ts";
@@ -113,7 +114,11 @@ function converge(required: readonly string[]): Promise<number> {
     if (found.length > 0) throw new Error(found.join("; "));
     return countBorrowers(pool);
   };
-  return waitFor(check, { what: "the loans to converge", timeoutMs: CONVERGENCE_MS, everyMs: 5_000 });
+  return waitFor(check, {
+    what: "the loans to converge",
+    timeoutMs: scaled(CONVERGENCE_MS),
+    everyMs: scaled(5_000),
+  });
 }
 
 async function observePool(): Promise<PoolState> {

@@ -2,7 +2,7 @@ import type { Machine } from "@cluster-os/lab";
 import { delay, waitFor } from "@cluster-os/std/drivers";
 import { FLUSHED_WRITE } from "../support/flushed-write.ts";
 import { MINUTE_MS } from "../support/scenario.ts";
-import { withDeadline } from "./deadline.ts";
+import { scaled, withDeadline } from "./deadline.ts";
 import { describeLostFiles, listCommand, lostFiles, readersOf } from "./home-files.ts";
 import { log } from "./log.ts";
 import { Tally } from "./tally.ts";
@@ -69,7 +69,7 @@ export class HomeWriter {
     const since = performance.now();
     const blocked = (): readonly Machine[] =>
       this.#machines.filter((machine) => (this.#startedAt.get(machine) ?? 0) < since);
-    const options = { what: "a write from every machine", timeoutMs: TIMEOUT_MS, everyMs: 1_000 };
+    const options = { what: "a write from every machine", timeoutMs: scaled(TIMEOUT_MS), everyMs: 1_000 };
     await waitFor(() => blocked().length === 0, options).catch(() => undefined);
     return blocked();
   }

@@ -1,26 +1,22 @@
 /** Held SLURM jobs, which must stay in the queue for the whole run. */
 import type { Lab, Machine } from "@cluster-os/lab";
-import { timed } from "../support/scenario.ts";
-import { isReplicated, isSaved } from "../support/slurm-state.ts";
-import { onMachine, submitOnce } from "../support/slurm.ts";
+import { patch } from "../support/cluster-os.ts";
+import { eventually } from "../support/scenario.ts";
+import { onMachine, submit } from "../support/slurm.ts";
 import { uniqueName } from "../support/users.ts";
 
-/**
- * Submits a held job, and waits until it is replicated, because a failover may lose it before that. Returns its ID and its comment,
- * which distinguishes it from a loan that reuses the ID.
- */
-export async function submitHeldJob(lab: Lab): Promise<string> {
+export async function useDurableSubmissions(lab: Lab): Promise<void> {
+  await patch("slurmcluster", "default", { spec: { controller: { submissions: "Durable" } } });
+  for (const machine of await lab.machines())
+    await eventually(`Durable on ${machine.name}`, () =>
+      machine.run(["grep", 'MODE = "Durable"', "/run/slurm/conf/cli_filter.lua"]),
+    );
+}
+
+/** Submits a held job. Returns its ID and its comment, which distinguishes it from a loan that reuses the ID. */
+export async function submitHeldJob(machine: Machine): Promise<string> {
   const comment = uniqueName("held-");
-  const options = ["--hold", `--comment=${comment}`, "--output=/dev/null", "--wrap=true"];
-  const id = await submitOnce(await lab.machine(1), ...options);
-  await timed("the held job is saved and replicated", async () => {
-    const [controller] = await controllersOf(lab);
-    if (!controller || !(await isSaved(controller, comment))) return false;
-    const others = (await lab.machines()).filter(({ number }) => number !== controller.number);
-    const replicated = await Promise.all(others.map((machine) => isReplicated(controller, machine)));
-    return replicated.filter(Boolean).length >= 2;
-  });
-  return `${id} ${comment}`;
+  return `${await submit(machine, "--hold", `--comment=${comment}`, "--output=/dev/null", "--wrap=true")} ${comment}`;
 }
 
 /** The results of {@link submitHeldJob} that are no longer pending. */

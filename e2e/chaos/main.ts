@@ -1,23 +1,25 @@
 /**
  * Injects random faults into a lab, and checks after each round that nothing was lost:
  *
- *     main.ts --seed N --minutes N --nodes N [--report FILE]
+ *     main.ts --seed N --minutes N [--nodes N] [--report FILE]
  *
  * Exits with 1 after the first round with a violation, and saves the journals in dist/logs. Removes the lab at the end, unless
  * CLUSTER_OS_KEEP_LAB is set.
  */
 import { writeFile } from "node:fs/promises";
-import { Lab } from "@cluster-os/lab";
+import type { Lab } from "@cluster-os/lab";
 import { Cluster } from "@cluster-os/lab-cluster";
 import { describeError } from "@cluster-os/std";
 import { readArguments } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { create, LAB, must, useCluster } from "../support/cluster-os.ts";
+import { create, currentCluster, LAB, must, useCluster } from "../support/cluster-os.ts";
 import { MINUTE_MS, saveJournals, SLOW_NODES, waitForValue } from "../support/scenario.ts";
 import { addUser } from "../support/users.ts";
 import { Borrowers } from "./borrowers.ts";
 import { HOME_USER, HomeWriter } from "./home-writer.ts";
 import { identityOf } from "./invariants.ts";
+import { JobOutputs } from "./job-outputs.ts";
+import { useDurableSubmissions } from "./jobs.ts";
 import { log } from "./log.ts";
 import { POLL_MS, RECOVERY_TIMEOUT_MS, waitForRecovery } from "./recovery.ts";
 import { failuresOf, renderRun, type Results, type RoundResult } from "./report.ts";
@@ -39,11 +41,13 @@ const { values } = readArguments({
   options: {
     seed: { type: "string", default: "1" },
     minutes: { type: "string", default: "30" },
-    nodes: { type: "string", default: "5" },
+    nodes: { type: "string" },
     report: { type: "string" },
   },
 });
-const [seed, minutes, nodes] = [Number(values.seed), Number(values.minutes), Number(values.nodes)];
+const hasOwnKernel = new Cluster({ nodes: 3 }).has("own-kernel");
+const [seed, minutes] = [Number(values.seed), Number(values.minutes)];
+const nodes = Number(values.nodes ?? (hasOwnKernel ? 3 : 5));
 if (!Number.isSafeInteger(seed) || !(minutes > 0) || !(nodes >= 3))
   throw new Error("invalid arguments: --seed must be an integer, --minutes above 0, and --nodes at least 3");
 
@@ -56,7 +60,12 @@ async function run(options: RunOptions): Promise<number> {
   let hasPassed = false;
   try {
     const results = await runRounds(await boot(options.nodes), options);
-    const report = renderRun({ ...options, commit, ...results });
+    const report = renderRun({
+      ...options,
+      commit,
+      ...(hasOwnKernel && { guestDriver: currentCluster().driver }),
+      ...results,
+    });
     console.log(report);
     if (values.report !== undefined) await writeFile(values.report, report);
     hasPassed = failuresOf(results).length === 0;
@@ -82,6 +91,7 @@ async function boot(nodeCount: number): Promise<Lab> {
   await waitForRecovery(lab);
   await create({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } });
   await addUser(lab, HOME_USER, await lab.machines());
+  await useDurableSubmissions(lab);
   return lab;
 }
 
@@ -92,13 +102,15 @@ async function runRounds(lab: Lab, { seed, nodes, minutes }: RunOptions): Promis
   const writer = new Writer(await lab.machines());
   const home = await HomeWriter.prepare(await lab.machines());
   const snapshots = new Snapshots(home.tally);
-  const context = { lab, identity, writer, home, borrowers, snapshots, jobs: [] };
+  // Jobs do not flush ceph-fuse.
+  const outputs = hasOwnKernel ? new JobOutputs() : undefined;
+  const context = { lab, identity, writer, home, borrowers, snapshots, outputs, jobs: [] };
   const untilMs = performance.now() + minutes * MINUTE_MS;
   const stopping = new AbortController();
   const writing = Promise.all([writer.run(stopping.signal), home.run(stopping.signal)]);
   const rounds: RoundResult[] = [];
   try {
-    for (const round of drawRounds(seed, nodes)) {
+    for (const round of drawRounds(seed, nodes, { startsWithPowerCuts: hasOwnKernel })) {
       const result = await runRound(round, context);
       rounds.push(result);
       if (result.violations.length > 0) return { rounds };

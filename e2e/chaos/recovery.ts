@@ -2,6 +2,7 @@ import type { Lab } from "@cluster-os/lab";
 import { describeError } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { MINUTE_MS } from "../support/scenario.ts";
+import { scaled } from "./deadline.ts";
 import { findProblem } from "./invariants.ts";
 
 export const RECOVERY_TIMEOUT_MS = 12 * MINUTE_MS;
@@ -19,5 +20,9 @@ export function waitForRecovery(lab: Lab): Promise<number> {
     if (since !== undefined && checkedAt - since >= STEADY_MS) return since;
     throw new Error(problem ?? `it has been healthy for less than ${STEADY_MS / 1000} s`);
   };
-  return waitFor(check, { what: "a healthy cluster", timeoutMs: RECOVERY_TIMEOUT_MS, everyMs: POLL_MS });
+  return waitFor(check, {
+    what: "a healthy cluster",
+    timeoutMs: scaled(RECOVERY_TIMEOUT_MS),
+    everyMs: scaled(POLL_MS),
+  });
 }

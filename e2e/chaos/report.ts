@@ -17,6 +17,8 @@ export interface RoundResult {
   readonly loans?: { readonly replaced: number; readonly verified: number };
   /** What was read after the recovery, and whether the round's snapshot was acknowledged before the faults were reverted. */
   readonly snapshots?: Omit<SnapshotCheck, "violations"> & { readonly isDuringFaults: boolean };
+  /** The jobs that were checked: all durable ones so far, and those that completed in this round. */
+  readonly jobs?: { readonly durable: number; readonly completed: number };
   /** Violated invariants, or the error that stopped the round. */
   readonly violations: readonly string[];
 }
@@ -32,6 +34,8 @@ export interface Run extends Results {
   readonly nodes: number;
   readonly minutes: number;
   readonly commit: string;
+  /** Absent for containers. */
+  readonly guestDriver?: string;
 }
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(0)} s`;
@@ -58,7 +62,7 @@ export function failuresOf({ rounds, finalCheck }: Results): readonly string[] {
 
 /** Renders the faults, their effects, the amount that was checked and the violations as Markdown. */
 export function renderRun(run: Run): string {
-  const { seed, nodes, minutes, commit, rounds, finalCheck } = run;
+  const { seed, nodes, minutes, commit, guestDriver, rounds, finalCheck } = run;
   const writes = (kind: "writes" | "homeWrites"): string =>
     `${total(rounds, (round) => round[kind].acknowledged)} acknowledged, ${total(rounds, (round) => round[kind].failed)} failed`;
   const times = rounds.flatMap(({ recoveryMs }) => recoveryMs ?? []).toSorted((a, b) => a - b);
@@ -73,18 +77,19 @@ export function renderRun(run: Run): string {
     : "did not run";
   return `# Chaos test report
 
-\`make test-chaos SEED=${seed} MINUTES=${minutes} NODES=${nodes}\` at ${commit}: ${rounds.length} ${rounds.length === 1 ? "round" : "rounds"} on ${nodes} lab nodes.
+\`make test-chaos SEED=${seed} MINUTES=${minutes} NODES=${nodes}${guestDriver ? ` DRIVER=${guestDriver}` : ""}\` at ${commit}: ${rounds.length} ${rounds.length === 1 ? "round" : "rounds"} on ${nodes} lab nodes.
 
 Each round injects one or two random faults, reverts them, and waits until the cluster has been healthy for 20 s: every ClusterNode is
 Ready, etcd has its target number of voters, every node has the shared /home, every file has three replicas, and every SLURM node
-accepts jobs. Throughout the run, the test creates an API object every 2 s, and every node writes and flushes a file in /home every 10 s.
+accepts jobs. Throughout the run, the test creates an API object every few seconds, and every node writes and flushes a file in /home every 10 s.
 About one pod per node runs on a loan of memory. During the faults, the test replaces one of them every 15 s, and requests a snapshot.
 The seed determines the faults, but their effects depend on timing.
 
 After each round, the test checks that:
 
 - the cluster ID and the node indexes are unchanged
-- every acknowledged API write and every held SLURM job exists
+- every acknowledged API write and every durable SLURM job exists
+- on nodes with their own kernel, the jobs that completed just before the faults have their whole result and log
 - every flushed file in /home is intact on two nodes, and every node can write to /home
 - slurmctld runs on exactly one node
 - every retained snapshot exists, with the files that were flushed before its request: all for the newest, the last ${SAMPLE_SIZE} for the others
@@ -94,6 +99,7 @@ After each round, the test checks that:
 
 - API writes: ${writes("writes")} (each server rejected the write or did not respond within 5 s).
 - Flushed writes to /home: ${writes("homeWrites")} (including those of nodes that were off).
+- Jobs: ${rounds.findLast(({ jobs }) => jobs)?.jobs?.durable ?? 0} durable ones and the output of ${total(rounds, ({ jobs }) => jobs?.completed)} completed ones checked.
 - Loans: ${total(rounds, ({ loans }) => loans?.verified)} checked, ${rounds.filter(({ loans }) => loans).length} of them for new pods after a recovery. Pods replaced during faults: ${total(rounds, ({ loans }) => loans?.replaced)}.
 - Snapshots: ${taken.length} checked, ${taken.filter(({ isDuringFaults }) => isDuringFaults).length} of them acknowledged during faults. The final check ${fullRead}.
 - Recovery time after the faults were reverted: ${recovery}.

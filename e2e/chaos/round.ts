@@ -5,10 +5,11 @@ import { delay, waitFor } from "@cluster-os/std/drivers";
 import { rolesOf } from "../support/health.ts";
 import { MINUTE_MS, waitForValue } from "../support/scenario.ts";
 import type { Borrowers } from "./borrowers.ts";
-import { withDeadline } from "./deadline.ts";
+import { scaled, withDeadline } from "./deadline.ts";
 import { inject } from "./faults.ts";
 import type { HomeWriter } from "./home-writer.ts";
 import { violations, type Identity } from "./invariants.ts";
+import type { JobOutputs } from "./job-outputs.ts";
 import { submitHeldJob } from "./jobs.ts";
 import { log } from "./log.ts";
 import { POLL_MS, RECOVERY_TIMEOUT_MS, waitForRecovery } from "./recovery.ts";
@@ -24,13 +25,14 @@ export interface RoundContext {
   readonly home: HomeWriter;
   readonly borrowers: Borrowers;
   readonly snapshots: Snapshots;
-  /** The held jobs, one per round. None may ever disappear. */
+  readonly outputs: JobOutputs | undefined;
+  /** The held jobs whose IDs sbatch has printed. None may ever disappear. */
   readonly jobs: string[];
 }
 
 /** What a round has found so far. An error must not discard it. */
 type Progress = {
-  -readonly [Key in "recoveryMs" | "loans" | "snapshots"]?: NonNullable<RoundResult[Key]>;
+  -readonly [Key in "recoveryMs" | "loans" | "snapshots" | "jobs"]?: NonNullable<RoundResult[Key]>;
 } & { readonly faults: string[]; readonly violations: string[] };
 
 export async function runRound(round: Round, context: RoundContext): Promise<RoundResult> {
@@ -49,19 +51,29 @@ export async function runRound(round: Round, context: RoundContext): Promise<Rou
 }
 
 async function runSteps(round: Round, context: RoundContext, progress: Progress): Promise<void> {
-  const { lab, identity, writer, home, borrowers, snapshots, jobs } = context;
+  const { lab, identity, writer, home, borrowers, snapshots, outputs, jobs } = context;
   const machines = await lab.machines();
   const machineAt = (offset: number): Promise<Machine> =>
     lab.machine(1 + ((round.number + offset) % machines.length));
-  jobs.push(await submitHeldJob(lab));
   await snapshots.writeMarker(await machineAt(0));
   const servers = await serversOf(lab, round);
-  // The faults start while one loan is being granted and another returned.
+  const targets = machines.filter(({ number }) => isTargeted(number, round.faults));
+  const completeJobs = await outputs?.submit(lab, targets);
+  const holdJob = async (machine: Machine): Promise<number> => jobs.push(await submitHeldJob(machine));
+  await waitForValue("a durable submission", async () => holdJob(await machineAt(0)));
+  // The faults start while one loan is being granted and another returned, and before writeback could store the jobs' output.
   await borrowers.replace();
+  await completeJobs?.();
   const { result: background } = await withFaults(lab, round, progress.faults, (reverting) =>
     Promise.all([
       borrowers.churn(reverting),
       snapshots.take(servers).then((isTaken) => ({ isTaken, isDuringFaults: isTaken && !reverting.aborted })),
+      Promise.allSettled(
+        machines
+          .filter((machine) => !targets.includes(machine))
+          .slice(0, 1)
+          .map(holdJob),
+      ),
     ]),
   );
   const revertedAt = performance.now();
@@ -76,9 +88,15 @@ async function runSteps(round: Round, context: RoundContext, progress: Progress)
   // A check throws if, for example, the API does not respond.
   const check = (): Promise<readonly string[]> =>
     violations(lab, identity, { writes: writer.tally.acknowledged(), jobs });
-  const options = { what: "the check of the invariants", timeoutMs: 5 * MINUTE_MS, everyMs: POLL_MS };
+  const options = {
+    what: "the check of the invariants",
+    timeoutMs: scaled(5 * MINUTE_MS),
+    everyMs: scaled(POLL_MS),
+  };
   progress.violations.push(...(await waitFor(check, options)));
   progress.violations.push(...(await home.violations(round.number)));
+  if (outputs) progress.violations.push(...(await outputs.violations(await machineAt(1))));
+  progress.jobs = { durable: jobs.length, completed: outputs ? targets.length : 0 };
 
   if (!isTaken)
     await waitFor(async () => snapshots.take(await serversOf(lab, round)), {

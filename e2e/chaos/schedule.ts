@@ -35,11 +35,21 @@ const FROZEN: readonly Program[] = [
 const SHORTEST_S = 5;
 const LONGEST_S = 75;
 
-/** An endless sequence of rounds, determined by the seed and the number of machines. */
-export function* drawRounds(seed: number, machines: number): Generator<Round, never> {
+/**
+ * An endless sequence of rounds, determined by the seed and the number of machines. A slow lab has time for few rounds, so
+ * `startsWithPowerCuts` makes the first cut the power of one machine, and the second of all.
+ */
+export function* drawRounds(
+  seed: number,
+  machines: number,
+  { startsWithPowerCuts = false }: { readonly startsWithPowerCuts?: boolean } = {},
+): Generator<Round, never> {
   const rng = seededRng(seed);
+  const all = Array.from({ length: machines }, (_, at) => at + 1);
+  const cuts = startsWithPowerCuts ? [[pick(rng, all)], all] : [];
   for (let number = 1; ; number += 1) {
-    const first = drawFault(rng, machines);
+    const cut = cuts[number - 1];
+    const first: Fault = cut ? { kind: "power-cut", machines: cut } : drawFault(rng, machines);
     const second = rng.fraction() < 0.4 ? drawFault(rng, machines) : undefined;
     // Reverting one fault must not revert another, so a round has at most one partition, and one other fault per machine.
     const faults = second && !interfere(first, second) ? [first, second] : [first];

@@ -3,7 +3,7 @@ import { describeError } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { TAKE_SNAPSHOT, type TakenSnapshot } from "../support/file-snapshots.ts";
 import { MINUTE_MS } from "../support/scenario.ts";
-import { withDeadline } from "./deadline.ts";
+import { scaled, withDeadline } from "./deadline.ts";
 import { describeLostFiles, lostFiles } from "./home-files.ts";
 import { DIRECTORY, readFiles, writeCommand } from "./home-writer.ts";
 import { log } from "./log.ts";
@@ -91,6 +91,6 @@ export class Snapshots {
 /** Repeats a command that fails, as it does while an evicted client reconnects. */
 function runOnHome(machine: Machine, command: readonly string[]): Promise<string> {
   const what = `${machine.name} to access ${DIRECTORY}`;
-  const running = waitFor(() => machine.run(command), { what, timeoutMs: MINUTE_MS, everyMs: 5_000 });
+  const running = waitFor(() => machine.run(command), { what, timeoutMs: scaled(MINUTE_MS), everyMs: 5_000 });
   return withDeadline(what, TIMEOUT_MS, running);
 }

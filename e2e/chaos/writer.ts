@@ -1,6 +1,7 @@
 import type { Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { kubectlOn } from "../support/local-kubectl.ts";
+import { scaled } from "./deadline.ts";
 import { Tally } from "./tally.ts";
 
 export const NAMESPACE = "chaos";
@@ -21,7 +22,7 @@ export class Writer {
     while (!signal.aborted) {
       const started = performance.now();
       await this.#write();
-      await delay(Math.max(0, started + EVERY_MS - performance.now()));
+      await delay(Math.max(0, started + scaled(EVERY_MS) - performance.now()));
     }
   }
 

@@ -41,6 +41,16 @@ describe("the chaos report", () => {
     expect(text).to.include("| not recovered | - | - | - |").and.include("no round recovered");
   });
 
+  it("names the guests' driver, and counts the jobs", () => {
+    const rounds = [
+      { ...ROUND, jobs: { durable: 2, completed: 1 } },
+      { ...ROUND, jobs: { durable: 3, completed: 3 } },
+    ];
+    expect(renderRun({ ...RUN, guestDriver: "uml", rounds }))
+      .to.include("NODES=5 DRIVER=uml`")
+      .and.include("3 durable ones and the output of 4 completed ones");
+  });
+
   it("fails a run in which nothing was checked", () => {
     expect(failuresOf({ rounds: [ROUND], finalCheck: FINAL })).to.deep.equal([]);
     const none = { acknowledged: 0, failed: 9, longestGapMs: 0 };

@@ -19,6 +19,19 @@ describe("the fault schedule", () => {
   const seeds = fc.integer();
   const sizes = fc.integer({ min: 3, max: 9 });
 
+  it("can start with power cuts of one machine and of all", () => {
+    fc.assert(
+      fc.property(seeds, sizes, (seed, machines) => {
+        const rounds = drawRounds(seed, machines, { startsWithPowerCuts: true });
+        for (const count of [1, machines])
+          expect(rounds.next().value.faults[0])
+            .to.include({ kind: "power-cut" })
+            .and.have.property("machines")
+            .with.lengthOf(count);
+      }),
+    );
+  });
+
   it("is the same for the same seed, and differs for another", () => {
     fc.assert(
       fc.property(seeds, sizes, (seed, machines) => {
