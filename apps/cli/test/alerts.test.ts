@@ -1,12 +1,12 @@
 import { Readable } from "node:stream";
 import { OVERVIEW_PATH, type AlertTestReport } from "@cluster-os/api";
 import { expect } from "chai";
+import { describeOverview } from "../src/cluster/overview.ts";
 import { parse } from "../src/command-line/parse.ts";
 import { loadTree } from "../src/command-line/tree.ts";
 import { readSecret } from "../src/commands/alerts/read-secret.ts";
 import { parseSetup } from "../src/commands/alerts/receiver.ts";
 import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
-import { describeOverview } from "../src/overview.ts";
 import { FakeMachine, type } from "./support.ts";
 
 describe("alerts", () => {

@@ -18,9 +18,9 @@ import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools
 import { requireKubectlSuccess } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import { execa } from "execa";
-import { tryApi, type ApiCall } from "../src/api-call.ts";
-import { ApiOutageError } from "../src/api-errors.ts";
-import { listClusterNodes, readObject } from "../src/api-objects.ts";
+import { tryApi, type ApiCall } from "../src/cluster/api-call.ts";
+import { ApiOutageError } from "../src/cluster/api-errors.ts";
+import { listClusterNodes, readObject } from "../src/cluster/api-objects.ts";
 import { openKubeClient } from "../src/drivers/kube-client.ts";
 import { useDirectory } from "./env-fixtures.ts";
 import { directly, throughRelay } from "./real-api.ts";

@@ -1,7 +1,7 @@
 import { takeBackupSnapshot, type SnapshotProgram } from "@cluster-os/backup";
 import { expect } from "chai";
-import { runSnapshot } from "../src/backup/snapshot.ts";
-import type { Context } from "../src/command.ts";
+import type { Context } from "../src/cluster/context.ts";
+import { runSnapshot } from "../src/commands/backup/snapshot.ts";
 
 const DAILY = "daily-2026-01-01T000000Z";
 

@@ -1,7 +1,7 @@
 import type { NodeStatus } from "@cluster-os/api";
 import { expect } from "chai";
-import { observe } from "../src/site.ts";
-import { pickBestInformed } from "../src/best-informed.ts";
+import { pickBestInformed } from "../src/cluster/best-informed.ts";
+import { observe } from "../src/cluster/site.ts";
 import { FakeMachine, nodeStatus, revoked } from "./support.ts";
 
 const STARTING: Partial<NodeStatus> = { lifecycle: "join", role: "worker" };

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { environmentPrefix, STORAGE_MOUNT_POINT } from "@cluster-os/api";
+import type { Host } from "../src/cluster/hosts.ts";
 import { writeBundle } from "../src/commands/env/bundle.ts";
 import { localHost } from "../src/drivers/local-host.ts";
-import type { Host } from "../src/hosts.ts";
 
 const LIBEXEC = join(import.meta.dirname, "../../../infra/systemd/libexec");
 

@@ -3,7 +3,7 @@ import { baseObjects, ENVIRONMENTS_REPORT_PATH, type SoftwareEnvironmentObject }
 import { waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
 import { expect } from "chai";
-import type { RunOptions } from "../src/hosts.ts";
+import type { RunOptions } from "../src/cluster/hosts.ts";
 import { captureIn, ID, makeBundle, useDirectory } from "./env-fixtures.ts";
 import { directly } from "./real-api.ts";
 import { expectGolden, FakeLab, FakeMachine, type } from "./support.ts";

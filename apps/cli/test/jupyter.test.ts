@@ -5,10 +5,10 @@ import { buffer, text } from "node:stream/consumers";
 import { JUPYTER_CONSOLE_PATH } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
 import { expect } from "chai";
-import type { LabContext } from "../src/lab/control.ts";
+import { showFirstLogin } from "../src/commands/status/jupyter.ts";
 import { forwardPage } from "../src/lab/commands/open.ts";
+import type { LabContext } from "../src/lab/control.ts";
 import { tunnel } from "../src/lab/drivers/tunnel.ts";
-import { showFirstLogin } from "../src/jupyter/summary.ts";
 import { LOCAL_MACHINE } from "./real-api.ts";
 import { clusterStatus, FakeLab, FakeMachine, type } from "./support.ts";
 

@@ -15,7 +15,7 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { findHyperkube, startApiServer, type ApiServer } from "@cluster-os/tools/api-server";
 import { requireKubectlSuccess } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
-import type { Captured } from "../src/hosts.ts";
+import type { Captured } from "../src/cluster/hosts.ts";
 import { throughRelay } from "./real-api.ts";
 import { FakeLab, FakeMachine, NAMES, type } from "./support.ts";
 

@@ -1,6 +1,6 @@
 import { NetbootStatus } from "@cluster-os/api";
 import { expect } from "chai";
-import { renderStatus } from "../src/netboot/status.ts";
+import { renderStatus } from "../src/commands/netboot/status.ts";
 import { type } from "./support.ts";
 
 const NOW = Date.parse("2027-01-01T10:00:00Z");

@@ -1,5 +1,5 @@
 import { execa } from "execa";
-import type { Captured } from "../src/hosts.ts";
+import type { Captured } from "../src/cluster/hosts.ts";
 import { FakeMachine, NAMES, nodeStatus } from "./support.ts";
 
 let pairs = 0;

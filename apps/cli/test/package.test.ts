@@ -5,10 +5,10 @@ import { join, dirname } from "node:path";
 import { bundle } from "@cluster-os/tools/bundle";
 import { expect } from "chai";
 import { execa } from "execa";
+import type { Context } from "../src/cluster/context.ts";
 import { runCommandLine } from "../src/command-line/run.ts";
 import { listed, loadTree } from "../src/command-line/tree.ts";
-import type { Context } from "../src/command.ts";
-import { NODE_COMMANDS } from "../src/commands.ts";
+import { NODE_COMMANDS } from "../src/commands/table.ts";
 import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
 
 describe("the cluster-os that nodes install", function () {

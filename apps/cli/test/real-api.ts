@@ -1,10 +1,10 @@
 import type { Readable, Writable } from "node:stream";
 import type { ApiServer } from "@cluster-os/tools/api-server";
 import { execa } from "execa";
+import type { Host } from "../src/cluster/hosts.ts";
 import { openKubeClient } from "../src/drivers/kube-client.ts";
 import { localHost } from "../src/drivers/local-host.ts";
 import { dialFrom } from "../src/lab/drivers/tunnel.ts";
-import type { Host } from "../src/hosts.ts";
 
 /** A lab machine that runs its commands on this host. */
 export const LOCAL_MACHINE = {

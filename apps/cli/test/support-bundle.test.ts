@@ -7,8 +7,8 @@ import { newSetupCode } from "@cluster-os/api";
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
 import { execa } from "execa";
+import type { Host } from "../src/cluster/hosts.ts";
 import { redactJson, redactText } from "../src/commands/support-bundle/redact.ts";
-import type { Host } from "../src/hosts.ts";
 import { FakeMachine, MEMBERS, NAMES, type } from "./support.ts";
 
 const KEY = Buffer.alloc(32, 251).toString("base64");

@@ -27,15 +27,14 @@ import { KubeClient, type HttpCall } from "@cluster-os/kube";
 import { DRIVERS, type DriverName } from "@cluster-os/lab";
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
+import type { Captured, KubeAccess, LabMachine, LogChoice, Host } from "../src/cluster/hosts.ts";
 import { parse } from "../src/command-line/parse.ts";
 import { runCommandLine } from "../src/command-line/run.ts";
 import { loadTree } from "../src/command-line/tree.ts";
-import type { Output } from "../src/command.ts";
 import { readFileStart } from "../src/drivers/files.ts";
-import type { Captured, KubeAccess, LabMachine, LogChoice, Host } from "../src/hosts.ts";
 import { CHECKOUT_COMMANDS } from "../src/lab/commands.ts";
 import type { LabContext, LabControl, LabUpOptions } from "../src/lab/control.ts";
-import { printer } from "../src/output/printer.ts";
+import { printer, type Output } from "../src/output/printer.ts";
 
 export const NAMES = ["n-aaaaaaaaaa", "n-bbbbbbbbbb", "n-cccccccccc"] as const;
 export const NOW_MS = 1_700_000_000_000;

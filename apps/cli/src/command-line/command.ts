@@ -1,5 +1,5 @@
 /** The declaration of a command. Parsing, help, completion and the manual are all derived from it. */
-import type { Context } from "../command.ts";
+import type { Context } from "../cluster/context.ts";
 import type { Print } from "../output/printer.ts";
 
 /** Help texts by spelling: "--yes", "-f, --file FILE", or "--group NAME..." for a flag that can be repeated. */

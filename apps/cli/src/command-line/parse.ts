@@ -1,5 +1,6 @@
+import { UsageError } from "@cluster-os/std";
 import { Command as Commander, type ParseOptionsResult } from "commander";
-import { UsageError, type Context } from "../command.ts";
+import type { Context } from "../cluster/context.ts";
 import type { Input } from "./command.ts";
 import { acceptedFlags, alternatives, rejectSubcommand, type Entry } from "./tree.ts";
 

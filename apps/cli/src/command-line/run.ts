@@ -1,4 +1,5 @@
-import { UsageError, type Context } from "../command.ts";
+import { UsageError } from "@cluster-os/std";
+import type { Context } from "../cluster/context.ts";
 import { printer } from "../output/printer.ts";
 import { renderHelp, usageOf } from "./help.ts";
 import { beforeDashes, parse } from "./parse.ts";

@@ -1,5 +1,6 @@
 import { nearest } from "@cluster-os/config";
-import { UsageError, type Context } from "../command.ts";
+import { UsageError } from "@cluster-os/std";
+import type { Context } from "../cluster/context.ts";
 import type { Command, Flags } from "./command.ts";
 
 /** The top-level commands by heading and name. Each is loaded on demand, so that it does not slow down the others. */

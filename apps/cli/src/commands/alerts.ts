@@ -1,12 +1,13 @@
 import { ALERT_RECEIVERS } from "@cluster-os/api";
+import { CommandError } from "@cluster-os/std";
+import type { Context } from "../cluster/context.ts";
+import { Server } from "../cluster/server.ts";
+import { waitForServer } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
-import { CommandError, type Context } from "../command.ts";
 import type { Print } from "../output/printer.ts";
-import { waitForServer } from "../site.ts";
 import { readSecret } from "./alerts/read-secret.ts";
 import { MAIL_FLAGS, parseRemoval, parseSetup } from "./alerts/receiver.ts";
 import { storeReceiver } from "./alerts/store.ts";
-import { Server } from "./kubeconfig/server.ts";
 
 const setup: Command = command({
   summary: "add or replace a receiver, turn monitoring on, and run the test",

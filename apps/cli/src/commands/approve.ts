@@ -1,6 +1,6 @@
 import { describeError } from "@cluster-os/std";
+import { waitForServer } from "../cluster/site.ts";
 import { command, type Command } from "../command-line/command.ts";
-import { waitForServer } from "../site.ts";
 
 export const approve: Command = command({
   summary: "approve nodes that are waiting to join",

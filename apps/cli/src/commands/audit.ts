@@ -5,11 +5,11 @@ import {
   verifyAudit,
   type AuditPayload,
 } from "@cluster-os/admission";
-import { quantity } from "@cluster-os/std";
+import { quantity, CommandError } from "@cluster-os/std";
+import type { Context } from "../cluster/context.ts";
+import { findServer } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
-import { CommandError, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
-import { findServer } from "../site.ts";
 
 const verify: Command = command({
   summary: "check every entry, and compare the last one with what the members know",

@@ -1,10 +1,10 @@
-import { restore } from "../backup/restore/command.ts";
-import { runService } from "../backup/service.ts";
-import { setup } from "../backup/setup-command.ts";
-import { snapshot } from "../backup/snapshot.ts";
-import { list, now, restic, status } from "../backup/subcommands.ts";
+import { Server } from "../cluster/server.ts";
 import { command, type Command } from "../command-line/command.ts";
-import { Server } from "./kubeconfig/server.ts";
+import { restore } from "./backup/restore.ts";
+import { runService } from "./backup/service.ts";
+import { setup } from "./backup/setup.ts";
+import { snapshot } from "./backup/snapshot.ts";
+import { list, now, restic, status } from "./backup/subcommands.ts";
 
 const SUBCOMMANDS = { setup, now, list, status, restore, snapshot, restic, run: runService };
 

@@ -1,13 +1,14 @@
 import { ABANDONED_ANNOTATION, MERGE_OBJECT } from "@cluster-os/api";
-import { tryApi } from "../api-call.ts";
-import { ApiOutageError } from "../api-errors.ts";
-import { annotating } from "../api-objects.ts";
+import { CommandError } from "@cluster-os/std";
+import { tryApi } from "../cluster/api-call.ts";
+import { ApiOutageError } from "../cluster/api-errors.ts";
+import { annotating } from "../cluster/api-objects.ts";
+import type { Context } from "../cluster/context.ts";
+import type { Host } from "../cluster/hosts.ts";
+import { waitForServer } from "../cluster/kubectl.ts";
+import { findHost, observe } from "../cluster/site.ts";
+import { waitForApi } from "../cluster/wait-for-api.ts";
 import { command, type Command } from "../command-line/command.ts";
-import { CommandError, type Context } from "../command.ts";
-import type { Host } from "../hosts.ts";
-import { waitForServer } from "../kubectl.ts";
-import { findHost, observe } from "../site.ts";
-import { waitForApi } from "../wait-for-api.ts";
 
 export const dissolve: Command = command({
   summary: "delete this cluster and move its nodes to another one with the same join key",

@@ -1,14 +1,14 @@
 import type { DoctorReport } from "@cluster-os/api";
+import type { Context } from "../cluster/context.ts";
+import type { Host } from "../cluster/hosts.ts";
+import { findLabMachine, findSite } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
-import type { Context } from "../command.ts";
 import { advise } from "../doctor/advice.ts";
 import { finding } from "../doctor/catalogue.ts";
 import { diagnose } from "../doctor/diagnose.ts";
 import type { HostFacts } from "../doctor/facts.ts";
 import { gatherFacts, unread } from "../doctor/gather.ts";
 import { renderReport } from "../doctor/render.ts";
-import type { Host } from "../hosts.ts";
-import { findLabMachine, findSite } from "../site.ts";
 
 export const doctor: Command = command({
   summary: "diagnose problems and show how to fix them",

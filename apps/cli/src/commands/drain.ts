@@ -1,15 +1,16 @@
 import { ClusterNode, RETIRING_LABEL, PLACEHOLDER_LABEL, type Retiring } from "@cluster-os/api";
 import { resourceOfDefinition, RESOURCES } from "@cluster-os/kube/resource";
+import { CommandError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
-import { tryApi, type ApiCall } from "../api-call.ts";
+import { tryApi, type ApiCall } from "../cluster/api-call.ts";
+import type { Context } from "../cluster/context.ts";
+import type { Observation } from "../cluster/hosts.ts";
+import { findServer, kubectlCommand } from "../cluster/kubectl.ts";
+import { findNode, findSite, observe } from "../cluster/site.ts";
+import { StopGuard } from "../cluster/storage/guards.ts";
+import { waitForApi } from "../cluster/wait-for-api.ts";
 import { command, type Command } from "../command-line/command.ts";
-import { CommandError, type Context } from "../command.ts";
-import type { Observation } from "../hosts.ts";
-import { findServer, kubectlCommand } from "../kubectl.ts";
 import { openProgress } from "../output/progress.ts";
-import { findNode, findSite, observe } from "../site.ts";
-import { StopGuard } from "../storage/guards.ts";
-import { waitForApi } from "../wait-for-api.ts";
 
 const CLUSTER_NODES = resourceOfDefinition(ClusterNode);
 

@@ -1,7 +1,7 @@
 import type { FirewallReport } from "@cluster-os/api";
 import { quantity } from "@cluster-os/std";
+import { findHost } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
-import { findHost } from "../site.ts";
 
 export const firewall: Command = command({
   summary: "show a node's firewall rules",

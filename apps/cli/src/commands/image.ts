@@ -5,9 +5,10 @@ import {
   MAX_IMPORTED_IMAGES,
   type ImportedImage,
 } from "@cluster-os/api";
+import { CommandError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
+import { Server } from "../cluster/server.ts";
 import { command, NO_WAIT, OUTPUT, type Command } from "../command-line/command.ts";
-import { CommandError } from "../command.ts";
 import { renderTable } from "../output/table.ts";
 import {
   architecturesOf,
@@ -21,7 +22,6 @@ import {
 } from "./image/cluster.ts";
 import { fullName, readImages } from "./image/read.ts";
 import { uploadBlobs } from "./image/upload.ts";
-import { Server } from "./kubeconfig/server.ts";
 
 const LEAST_WAIT_MS = 180_000;
 /** The throughput of slow WiFi, which determines the extra wait for a large image. */

@@ -1,8 +1,8 @@
 import type { JoinKeyList } from "@cluster-os/api";
-import { newJoinKey } from "../cluster-config.ts";
+import { newJoinKey } from "../cluster/config-file.ts";
+import { findServer, waitForServer } from "../cluster/site.ts";
 import { command, type Command } from "../command-line/command.ts";
 import { renderTable } from "../output/table.ts";
-import { findServer, waitForServer } from "../site.ts";
 
 export const joinKey: Command = command({
   summary: "generate a join key, or show or rotate the cluster's join keys",

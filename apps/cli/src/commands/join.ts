@@ -1,6 +1,6 @@
+import { CommandError } from "@cluster-os/std";
+import { findHost } from "../cluster/site.ts";
 import { command, type Command } from "../command-line/command.ts";
-import { CommandError } from "../command.ts";
-import { findHost } from "../site.ts";
 
 /** Exists while a node has left its cluster. bootstrap's unit starts only if it is absent. */
 const DEPARTURE = "/var/lib/cluster-os/left";

@@ -1,11 +1,12 @@
 import type { GossipKeyReport } from "@cluster-os/api";
+import { CommandError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
-import { isMember, pickBestInformed } from "../best-informed.ts";
+import { isMember, pickBestInformed } from "../cluster/best-informed.ts";
+import type { Context } from "../cluster/context.ts";
+import type { Host } from "../cluster/hosts.ts";
+import { findSite, observe } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
-import { CommandError, type Context } from "../command.ts";
-import type { Host } from "../hosts.ts";
 import { renderTable } from "../output/table.ts";
-import { findSite, observe } from "../site.ts";
 
 /** A staged key becomes active after 15 s at the latest. */
 const ROTATION_TIMEOUT_MS = 30_000;

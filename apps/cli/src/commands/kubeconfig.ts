@@ -1,10 +1,10 @@
 import { API_LAN_PORT, ApiAccess, userNamespace } from "@cluster-os/api";
+import { UsageError } from "@cluster-os/std";
+import { Server } from "../cluster/server.ts";
 import { command, type Command } from "../command-line/command.ts";
-import { UsageError } from "../command.ts";
 import { issueToken, requireEnabledUser, revokeTokens } from "./kubeconfig/credentials.ts";
 import { closeApi, openApi, readAuthority } from "./kubeconfig/endpoint.ts";
 import { renderKubeconfig } from "./kubeconfig/render.ts";
-import { Server } from "./kubeconfig/server.ts";
 
 const SECONDS: Readonly<Record<string, number>> = { m: 60, h: 3600, d: 86_400 };
 

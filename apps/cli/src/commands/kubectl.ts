@@ -1,6 +1,6 @@
+import { findServer, kubectlCommand } from "../cluster/kubectl.ts";
+import { findSite } from "../cluster/site.ts";
 import { command, type Command } from "../command-line/command.ts";
-import { findServer, kubectlCommand } from "../kubectl.ts";
-import { findSite } from "../site.ts";
 
 export const kubectl: Command = command({
   summary: "run kubectl on a server as the cluster administrator",

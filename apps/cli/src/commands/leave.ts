@@ -1,10 +1,10 @@
 import { delay } from "@cluster-os/std/drivers";
+import type { Context } from "../cluster/context.ts";
+import type { LocalApi, Host } from "../cluster/hosts.ts";
+import { findHost } from "../cluster/site.ts";
+import { requireOtherReplicas } from "../cluster/storage/guards.ts";
 import { command, type Command } from "../command-line/command.ts";
-import type { Context } from "../command.ts";
-import type { LocalApi, Host } from "../hosts.ts";
 import { openProgress } from "../output/progress.ts";
-import { findHost } from "../site.ts";
-import { requireOtherReplicas } from "../storage/guards.ts";
 
 export const leave: Command = command({
   summary: "remove a node from the cluster until `join`",

@@ -1,9 +1,10 @@
 import type { MemberList } from "@cluster-os/api";
-import { pickBestInformed } from "../best-informed.ts";
+import { CommandError } from "@cluster-os/std";
+import { pickBestInformed } from "../cluster/best-informed.ts";
+import type { Context } from "../cluster/context.ts";
+import { findSite, observe } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
-import { CommandError, type Context } from "../command.ts";
-import { findSite, observe } from "../site.ts";
-import { renderMembers } from "../views.ts";
+import { renderMembers } from "./status/views.ts";
 
 export const members: Command = command({
   summary: "list the nodes with their roles, hardware and health",

@@ -1,5 +1,5 @@
 import { command, type Command } from "../command-line/command.ts";
-import { SUBCOMMANDS } from "../netboot/subcommands.ts";
+import { SUBCOMMANDS } from "./netboot/subcommands.ts";
 
 export const netboot: Command = command({
   summary: "install PCs over the network from this node",

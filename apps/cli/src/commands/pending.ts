@@ -1,6 +1,6 @@
+import { findServer } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
 import { renderTable } from "../output/table.ts";
-import { findServer } from "../site.ts";
 
 export const pending: Command = command({
   summary: "list the nodes that are waiting for approval",

@@ -1,11 +1,12 @@
 import { AUTOPILOT_PAUSE_ANNOTATION, ROLES_OBJECT, type AutopilotStatus } from "@cluster-os/api";
-import { callApi } from "../api-call.ts";
-import { annotating } from "../api-objects.ts";
+import { CommandError } from "@cluster-os/std";
+import { callApi } from "../cluster/api-call.ts";
+import { annotating } from "../cluster/api-objects.ts";
+import type { Context } from "../cluster/context.ts";
+import { waitForServer } from "../cluster/kubectl.ts";
+import { findSite, observe } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
-import { CommandError, type Context } from "../command.ts";
-import { waitForServer } from "../kubectl.ts";
-import { findSite, observe } from "../site.ts";
-import { renderAutopilot } from "../views.ts";
+import { renderAutopilot } from "./status/views.ts";
 
 export const plan: Command = command({
   summary: "show autopilot's next change to the control plane, or why it is waiting",

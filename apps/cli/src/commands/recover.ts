@@ -1,8 +1,9 @@
 import type { RecoverResponse } from "@cluster-os/api";
+import { UsageError } from "@cluster-os/std";
+import type { Context } from "../cluster/context.ts";
+import { findHost } from "../cluster/site.ts";
+import { recoverStorage, storageAdvice } from "../cluster/storage/recover.ts";
 import { command, type Command } from "../command-line/command.ts";
-import { UsageError, type Context } from "../command.ts";
-import { findHost } from "../site.ts";
-import { recoverStorage, storageAdvice } from "../storage/recover.ts";
 
 export const recover: Command = command({
   summary: "restore the control plane or shared storage after a permanent loss of quorum",

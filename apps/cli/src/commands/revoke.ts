@@ -1,6 +1,6 @@
 import type { RevokeResponse } from "@cluster-os/api";
+import { findNode, waitForServer } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
-import { findNode, waitForServer } from "../site.ts";
 
 export const revoke: Command = command({
   summary: "permanently ban a lost or compromised node",

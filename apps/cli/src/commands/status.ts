@@ -1,13 +1,14 @@
 import type { ClusterStatus } from "@cluster-os/api";
-import { pickBestInformed } from "../best-informed.ts";
+import { CommandError } from "@cluster-os/std";
+import { pickBestInformed } from "../cluster/best-informed.ts";
+import type { Context } from "../cluster/context.ts";
+import { describeOverview } from "../cluster/overview.ts";
+import { findSite, observe, type Site } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
-import { CommandError, type Context } from "../command.ts";
-import { describeEnvironments } from "../environments/summary.ts";
-import { describeJupyter } from "../jupyter/summary.ts";
-import { describeOverview } from "../overview.ts";
-import { findSite, observe, type Site } from "../site.ts";
-import { describeStorage } from "../storage/summary.ts";
-import { renderStatus, type NamedObservation } from "../views.ts";
+import { describeEnvironments } from "./status/environments.ts";
+import { describeJupyter } from "./status/jupyter.ts";
+import { describeStorage } from "./status/storage.ts";
+import { renderStatus, type NamedObservation } from "./status/views.ts";
 import { describeRelease } from "./upgrade-release.ts";
 
 export const status: Command = command({

@@ -1,7 +1,8 @@
 import { access, constants } from "node:fs/promises";
 import { STORAGE_AGENT_PATH, STORAGE_REPORT_PATH, STORAGE_STATE_DIRECTORY } from "@cluster-os/api";
+import { CommandError } from "@cluster-os/std";
+import type { Context } from "../cluster/context.ts";
 import { command, type Command } from "../command-line/command.ts";
-import { CommandError, type Context } from "../command.ts";
 import { addDisk, removeDisk, showDisks } from "./storage/disks.ts";
 import { eraseOld } from "./storage/erase-old.ts";
 import type { StorageHost } from "./storage/host.ts";

@@ -1,10 +1,10 @@
 import { gunzipSync } from "node:zlib";
-import { describeError } from "@cluster-os/std";
+import { describeError, CommandError, UsageError } from "@cluster-os/std";
+import type { Context } from "../cluster/context.ts";
+import type { Host } from "../cluster/hosts.ts";
+import { pickServer } from "../cluster/kubectl.ts";
+import { findSite, observe } from "../cluster/site.ts";
 import { command, type Command } from "../command-line/command.ts";
-import { CommandError, UsageError, type Context } from "../command.ts";
-import type { Host } from "../hosts.ts";
-import { pickServer } from "../kubectl.ts";
-import { findSite, observe } from "../site.ts";
 import { writeArchive, type AddReport } from "./support-bundle/archive.ts";
 import { collect, collectNode, Report } from "./support-bundle/collect.ts";
 import { redactText } from "./support-bundle/redact.ts";

@@ -7,11 +7,12 @@ import {
   type ReleaseReport,
   type ReleaseRequest,
 } from "@cluster-os/api";
+import { UsageError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
-import { UsageError, type Context } from "../command.ts";
-import type { Host } from "../hosts.ts";
+import type { Context } from "../cluster/context.ts";
+import type { Host } from "../cluster/hosts.ts";
+import { findServer } from "../cluster/site.ts";
 import { renderTable } from "../output/table.ts";
-import { findServer } from "../site.ts";
 
 const DAY_MS = 86_400_000;
 const TITLES = { debian: "Debian update", driver: "Driver installation" };

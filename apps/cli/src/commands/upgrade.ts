@@ -1,10 +1,11 @@
 import { basename, resolve } from "node:path";
 import type { UpgradeReport } from "@cluster-os/api";
+import { UsageError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
+import type { Context } from "../cluster/context.ts";
+import { findServer, waitForServer } from "../cluster/site.ts";
 import { command, OUTPUT, type Command, type Values } from "../command-line/command.ts";
-import { UsageError, type Context } from "../command.ts";
 import { renderTable } from "../output/table.ts";
-import { findServer, waitForServer } from "../site.ts";
 import { followRelease, parseMirror, parseTimeout, showRelease } from "./upgrade-release.ts";
 
 const DRY_RUN = { "--dry-run": "show the plan" };

@@ -1,4 +1,3 @@
-import type { NodeGpu } from "./checks/gpus.ts";
 import type {
   ClusterConfigurationObject,
   ClusterStatus,
@@ -8,9 +7,10 @@ import type {
   SharedFilesystemObject,
   StorageNodeStatus,
 } from "@cluster-os/api";
-import type { EnvironmentFacts } from "../environments/read.ts";
 import type { PathProbeResult } from "@cluster-os/mesh";
 import type { ClockObserved } from "@cluster-os/time";
+import type { EnvironmentFacts } from "../cluster/environments.ts";
+import type { NodeGpu } from "./checks/gpus.ts";
 import type { Flow, FlowPath, LanPorts } from "./firewall/flows.ts";
 
 /** The state of a systemd unit. */

@@ -1,6 +1,6 @@
 import type { NodeStatus } from "@cluster-os/api";
 import { waitFor } from "@cluster-os/std/drivers";
-import type { Host } from "../hosts.ts";
+import type { Host } from "../cluster/hosts.ts";
 import type { NeighbourFacts } from "./facts.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { MeshStatus } from "@cluster-os/api";
 import { probePath, type Ping } from "@cluster-os/mesh";
-import type { Host } from "../hosts.ts";
+import type { Host } from "../cluster/hosts.ts";
 import type { PathFacts } from "./facts.ts";
 
 const MTU_FILE = "/sys/class/net/cos0/mtu";

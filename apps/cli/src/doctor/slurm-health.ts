@@ -1,6 +1,6 @@
 import { SLURM_HEALTH_PATH, SlurmHealthReport } from "@cluster-os/api";
-import type { Host } from "../hosts.ts";
-import { readFrom } from "./read.ts";
+import type { Host } from "../cluster/hosts.ts";
+import { readFrom } from "../cluster/read.ts";
 
 /** The result of node-agent's last health check; undefined on a node without SLURM. */
 export async function readSlurmHealth(host: Host): Promise<SlurmHealthReport | undefined> {

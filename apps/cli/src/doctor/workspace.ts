@@ -11,11 +11,11 @@ import {
   type SlurmClusterObject,
   type SlurmClusterSpec,
 } from "@cluster-os/api";
-import { readObject } from "../api-objects.ts";
-import { readEnvironments } from "../environments/read.ts";
-import { readJupyterHub } from "../jupyter/read.ts";
-import type { Host } from "../hosts.ts";
-import { hasStorage, readFilesystem, readReport } from "../storage/read.ts";
+import { readObject } from "../cluster/api-objects.ts";
+import { readEnvironments } from "../cluster/environments.ts";
+import type { Host } from "../cluster/hosts.ts";
+import { readJupyterHub } from "../cluster/jupyter.ts";
+import { hasStorage, readFilesystem, readReport } from "../cluster/storage/read.ts";
 import { gpusOf } from "./checks/gpus.ts";
 import type { HostFacts } from "./facts.ts";
 

@@ -1,8 +1,8 @@
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
+import { CommandError } from "@cluster-os/std";
 import { openWithoutLinks } from "@cluster-os/std/drivers";
-import { CommandError } from "../command.ts";
 import { resolveOwnedLinks } from "./links.ts";
 
 const REASONS: Readonly<Record<string, readonly [reason: string, hint: string]>> = {

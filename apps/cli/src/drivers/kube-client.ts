@@ -6,8 +6,8 @@ import type { Duplex } from "node:stream";
 import { connect } from "node:tls";
 import { KubeClient, parseKubeconfig, queryOf, type Connection, type HttpCall } from "@cluster-os/kube";
 import { describeError } from "@cluster-os/std";
-import { KubeconfigError } from "../api-errors.ts";
-import type { KubeAccess, Host } from "../hosts.ts";
+import { KubeconfigError } from "../cluster/api-errors.ts";
+import type { KubeAccess, Host } from "../cluster/hosts.ts";
 
 /** Opens a TCP connection from a host. Failures are the stream's errors. */
 export type Dial = (host: string, port: number) => Duplex;

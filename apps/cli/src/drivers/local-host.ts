@@ -1,8 +1,8 @@
 import { connect } from "node:net";
 import { LocalApiClient } from "@cluster-os/api/drivers";
+import { CommandError } from "@cluster-os/std";
 import { execa } from "execa";
-import { CommandError } from "../command.ts";
-import type { Captured, Host, RunOptions } from "../hosts.ts";
+import type { Captured, Host, RunOptions } from "../cluster/hosts.ts";
 
 // Users cannot read the config file, so the first call must allow for a slow node.
 const localApi = new LocalApiClient({ firstStatusTimeoutMs: 50_000 });

@@ -1,6 +1,7 @@
 import { readPackageVersion, systemClock, systemRng } from "@cluster-os/std/drivers";
 import manifest from "../../package.json" with { type: "json" };
-import type { Context, Output } from "../command.ts";
+import type { Context } from "../cluster/context.ts";
+import type { Output } from "../output/printer.ts";
 import { confirm } from "./confirm.ts";
 import { readFileStart } from "./files.ts";
 import { localHost } from "./local-host.ts";

@@ -1,5 +1,5 @@
 import type { CommandTable } from "../command-line/tree.ts";
-import { commandTable } from "../commands.ts";
+import { commandTable } from "../commands/table.ts";
 import { down } from "./commands/down.ts";
 import { heal } from "./commands/heal.ts";
 import { info } from "./commands/info.ts";

@@ -1,7 +1,7 @@
 import type { DriverName, LanSettings } from "@cluster-os/lab";
+import type { Context } from "../cluster/context.ts";
+import type { LabMachine, LabView } from "../cluster/hosts.ts";
 import type { Command } from "../command-line/command.ts";
-import type { Context } from "../command.ts";
-import type { LabMachine, LabView } from "../hosts.ts";
 
 export interface LabContext extends Context {
   readonly lab: LabControl;

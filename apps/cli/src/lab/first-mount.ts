@@ -1,9 +1,9 @@
-import type { Timeouts } from "@cluster-os/std";
+import { CommandError, type Timeouts } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
-import { CommandError, type Context } from "../command.ts";
-import type { Host } from "../hosts.ts";
-import { hasStorage, readFilesystem, readReport } from "../storage/read.ts";
-import { waitForServer } from "../kubectl.ts";
+import type { Context } from "../cluster/context.ts";
+import type { Host } from "../cluster/hosts.ts";
+import { waitForServer } from "../cluster/kubectl.ts";
+import { hasStorage, readFilesystem, readReport } from "../cluster/storage/read.ts";
 
 const TIMEOUT_MS = 300_000;
 

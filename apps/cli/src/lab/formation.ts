@@ -1,5 +1,5 @@
 import { findCondition, type ClusterNodeObject } from "@cluster-os/api";
-import type { Observation } from "../hosts.ts";
+import type { Observation } from "../cluster/hosts.ts";
 
 /** Describes the changes between two polls of the machines, one per line. */
 export function describeChanges(

@@ -1,9 +1,9 @@
+import { CommandError } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
-import { tryApi } from "../api-call.ts";
-import { CONFIGURATION, CONFIGURATIONS } from "../cluster-configuration.ts";
-import { CommandError } from "../command.ts";
+import { tryApi } from "../cluster/api-call.ts";
+import { CONFIGURATION, CONFIGURATIONS } from "../cluster/configuration.ts";
+import type { Host } from "../cluster/hosts.ts";
 import type { LabContext } from "./control.ts";
-import type { Host } from "../hosts.ts";
 
 const CHANNEL = "conda-forge";
 const TIMEOUT_MS = 120_000;

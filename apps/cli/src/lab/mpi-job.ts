@@ -1,7 +1,7 @@
-import type { Timeouts } from "@cluster-os/std";
+import { CommandError, type Timeouts } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
-import { CommandError, type Context } from "../command.ts";
-import type { LabMachine } from "../hosts.ts";
+import type { Context } from "../cluster/context.ts";
+import type { LabMachine } from "../cluster/hosts.ts";
 
 /** Each process reports its host, and all of them sum their ranks: 0 + 1 + 2 for three processes. */
 const MPI_PROGRAM = `from mpi4py import MPI

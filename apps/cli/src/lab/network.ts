@@ -1,6 +1,6 @@
 import { DEFAULT_LAN, LabError, lanOf, type LanSettings } from "@cluster-os/lab";
+import { UsageError } from "@cluster-os/std";
 import { parseWhole } from "../command-line/parse.ts";
-import { UsageError } from "../command.ts";
 
 export interface NetworkFlags {
   readonly network?: string | undefined;

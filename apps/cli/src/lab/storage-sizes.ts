@@ -1,5 +1,5 @@
 import { storageBytes } from "@cluster-os/api";
-import { UsageError } from "../command.ts";
+import { UsageError } from "@cluster-os/std";
 
 /** storage-agent creates no smaller OSD. */
 const MIN_BYTES = 2 * 2 ** 30;

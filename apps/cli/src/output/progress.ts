@@ -1,4 +1,4 @@
-import type { Output } from "../command.ts";
+import type { Output } from "./printer.ts";
 
 /** Shows the progress of a long operation. */
 export interface Progress {

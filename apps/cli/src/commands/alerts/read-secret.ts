@@ -1,5 +1,6 @@
 import { createInterface } from "node:readline";
-import { CommandError, type Output } from "../../command.ts";
+import { CommandError } from "@cluster-os/std";
+import type { Output } from "../../output/printer.ts";
 import type { Input } from "../user/password.ts";
 
 /** Reads the first line that is not blank, from a pipe or, without showing it, from the terminal. */

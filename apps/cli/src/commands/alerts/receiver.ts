@@ -1,7 +1,7 @@
 import { ALERT_RECEIVERS, AlertMail, receiverUrlProblem, type AlertReceiver } from "@cluster-os/api";
+import { CommandError, UsageError } from "@cluster-os/std";
 import type { Values } from "../../command-line/command.ts";
 import { parseWhole } from "../../command-line/parse.ts";
-import { CommandError, UsageError } from "../../command.ts";
 
 /** A change to one receiver. Null removes a value. */
 export interface ReceiverChange {

@@ -1,9 +1,9 @@
 import { ALERTS_SECRET } from "@cluster-os/api";
+import { unlessConflict } from "@cluster-os/kube/error";
 import { RESOURCES } from "@cluster-os/kube/resource";
-import { unlessConflict } from "../../api-objects.ts";
-import { changeConfiguration } from "../../cluster-configuration.ts";
-import { CommandError } from "../../command.ts";
-import type { Server } from "../kubeconfig/server.ts";
+import { CommandError } from "@cluster-os/std";
+import { changeConfiguration } from "../../cluster/configuration.ts";
+import type { Server } from "../../cluster/server.ts";
 import type { ReceiverChange } from "./receiver.ts";
 
 /** Stores a change, in an order that never leaves an enabled receiver without its credentials. */

@@ -6,14 +6,16 @@ import {
   type SoftwareEnvironmentObject,
 } from "@cluster-os/api";
 import { nearest } from "@cluster-os/config";
+import { unlessConflict } from "@cluster-os/kube/error";
 import { resourceOfDefinition } from "@cluster-os/kube/resource";
-import { callApi, type ApiCall } from "../../api-call.ts";
-import { creating, deleting, listClusterNodes, unlessConflict } from "../../api-objects.ts";
-import { CommandError, type Context } from "../../command.ts";
-import { hasEnvironments } from "../../environments/read.ts";
-import { waitForServer } from "../../kubectl.ts";
-import type { Host } from "../../hosts.ts";
-import { findSite } from "../../site.ts";
+import { CommandError } from "@cluster-os/std";
+import { callApi, type ApiCall } from "../../cluster/api-call.ts";
+import { creating, deleting, listClusterNodes } from "../../cluster/api-objects.ts";
+import type { Context } from "../../cluster/context.ts";
+import { hasEnvironments } from "../../cluster/environments.ts";
+import type { Host } from "../../cluster/hosts.ts";
+import { waitForServer } from "../../cluster/kubectl.ts";
+import { findSite } from "../../cluster/site.ts";
 
 const ENVIRONMENTS = resourceOfDefinition<SoftwareEnvironmentObject>(SoftwareEnvironment);
 

@@ -8,12 +8,11 @@ import {
   type EnvironmentBuildRequest,
   type EnvironmentManifest,
 } from "@cluster-os/api";
+import { CommandError, UsageError, parseJson } from "@cluster-os/std";
 import { descriptorPath } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { command, type Command } from "../../command-line/command.ts";
-import { CommandError, UsageError } from "../../command.ts";
 import { findRepository } from "../../drivers/repository.ts";
-import { parseJson } from "../../json.ts";
 import { readBundle, writeBundle } from "./bundle.ts";
 import { loadEnvironmentFile } from "./file.ts";
 import { parseCuda, parseName, SOURCE } from "./input.ts";

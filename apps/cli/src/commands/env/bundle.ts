@@ -19,10 +19,9 @@ import {
   environmentPrefix,
   type Architecture,
 } from "@cluster-os/api";
+import { CommandError, parseJson } from "@cluster-os/std";
 import { z } from "zod";
-import { CommandError } from "../../command.ts";
 import { readFileStart } from "../../drivers/files.ts";
-import { parseJson } from "../../json.ts";
 
 const MAGIC = "cluster-os-environment";
 const VERSION = "1";

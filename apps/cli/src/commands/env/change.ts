@@ -1,8 +1,9 @@
 /** The subcommands that change a SoftwareEnvironment. */
 import { ENVIRONMENT_IMAGE_FIELDS, storageSizeText, type SoftwareEnvironmentObject } from "@cluster-os/api";
+import { CommandError, UsageError } from "@cluster-os/std";
+import type { Context } from "../../cluster/context.ts";
 import { command, OUTPUT, type Command, type Values } from "../../command-line/command.ts";
-import { CommandError, UsageError, type Context } from "../../command.ts";
-import { variantsOf, viewOf } from "../../environments/view.ts";
+import { variantsOf, viewOf } from "../../output/environments.ts";
 import { EnvironmentApi, type Spec } from "./api.ts";
 import { readBundle } from "./bundle.ts";
 import { changesOnlyChannels, hasSameFiles, loadEnvironmentFile, type EnvironmentFile } from "./file.ts";

@@ -5,7 +5,8 @@ import { isDeepStrictEqual } from "node:util";
 import { decodeConfigFile, MAX_CONFIG_FILE_BYTES } from "@cluster-os/config";
 import { readEnvironmentFile, type EnvironmentRequest, type MissingFile } from "@cluster-os/environments";
 import { imageArchitecture } from "@cluster-os/environments/node";
-import { CommandError, UsageError, type Context } from "../../command.ts";
+import { CommandError, UsageError } from "@cluster-os/std";
+import type { Context } from "../../cluster/context.ts";
 import type { Spec } from "./api.ts";
 import { findLocalPackage, type LocalPackage } from "./local-package.ts";
 

@@ -1,11 +1,11 @@
 import { SoftwareEnvironment, type SoftwareEnvironmentObject } from "@cluster-os/api";
-import { describeError } from "@cluster-os/std";
+import { describeError, CommandError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
-import { readObject } from "../../api-objects.ts";
-import { CommandError, type Context } from "../../command.ts";
-import { variantsOf, viewOf, type EnvironmentView } from "../../environments/view.ts";
-import { findServer } from "../../kubectl.ts";
-import { findSite } from "../../site.ts";
+import { readObject } from "../../cluster/api-objects.ts";
+import type { Context } from "../../cluster/context.ts";
+import { findServer } from "../../cluster/kubectl.ts";
+import { findSite } from "../../cluster/site.ts";
+import { variantsOf, viewOf, type EnvironmentView } from "../../output/environments.ts";
 import { withStages } from "./progress.ts";
 
 /** Longer than the failover of a server. */

@@ -1,6 +1,6 @@
 /** The arguments that the subcommands share. They are checked before the cluster is contacted. */
 import { ENVIRONMENT_NAME, ENVIRONMENT_NAME_RULE, SoftwareEnvironmentSpec } from "@cluster-os/api";
-import { UsageError } from "../../command.ts";
+import { UsageError } from "@cluster-os/std";
 
 export const SOURCE = {
   "-f, --file FILE":

@@ -1,8 +1,9 @@
 /** The subcommands that change nothing. */
 import { ARCHITECTURES, environmentVariantOf } from "@cluster-os/api";
+import { CommandError } from "@cluster-os/std";
+import type { Context } from "../../cluster/context.ts";
 import { command, OUTPUT, type Command } from "../../command-line/command.ts";
-import { CommandError, type Context } from "../../command.ts";
-import { renderEnvironment, renderEnvironments, viewOf } from "../../environments/view.ts";
+import { renderEnvironment, renderEnvironments, viewOf } from "../../output/environments.ts";
 import { printer } from "../../output/printer.ts";
 import { EnvironmentApi } from "./api.ts";
 import { failureOf, follow } from "./follow.ts";

@@ -6,10 +6,9 @@ import { basename, dirname, join, resolve } from "node:path";
 import { Readable } from "node:stream";
 import { storageSizeText, type EnvironmentUpload } from "@cluster-os/api";
 import { PACKAGE_FILE } from "@cluster-os/environments";
-import { describeError } from "@cluster-os/std";
+import { describeError, CommandError } from "@cluster-os/std";
 import { openFileWithoutLinks } from "@cluster-os/std/drivers";
 import { execa } from "execa";
-import { CommandError } from "../../command.ts";
 import { resolveOwnedLinks } from "../../drivers/links.ts";
 import { listProject, type Project } from "./project-files.ts";
 

@@ -1,5 +1,5 @@
-import type { Context } from "../../command.ts";
-import { shortMessage } from "../../environments/view.ts";
+import type { Context } from "../../cluster/context.ts";
+import { shortMessage } from "../../output/environments.ts";
 import { openProgress } from "../../output/progress.ts";
 
 /** In these stages, a new message is a new reason for the wait. */

@@ -10,10 +10,9 @@ import {
   WITHOUT_SHARED_LINKS,
   type Architecture,
 } from "@cluster-os/api";
-import { CommandError } from "../../command.ts";
-import { parseJson } from "../../json.ts";
-import { outputOf } from "../../program-output.ts";
-import type { Host } from "../../hosts.ts";
+import { CommandError, parseJson } from "@cluster-os/std";
+import type { Host } from "../../cluster/hosts.ts";
+import { outputOf } from "../../cluster/program-output.ts";
 import type { Bundle } from "./bundle.ts";
 import type { LocalPackage } from "./local-package.ts";
 

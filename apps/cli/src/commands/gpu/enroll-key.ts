@@ -1,4 +1,5 @@
-import { CommandError, type Context } from "../../command.ts";
+import { CommandError } from "@cluster-os/std";
+import type { Context } from "../../cluster/context.ts";
 
 const NVIDIA_DRIVER = "/usr/lib/cluster-os/libexec/nvidia-driver";
 

@@ -1,10 +1,11 @@
 import { ClusterNode, type ClusterNodeObject, type ReleaseRequest } from "@cluster-os/api";
-import { readObject } from "../../api-objects.ts";
-import { CommandError, type Context } from "../../command.ts";
-import type { Host } from "../../hosts.ts";
-import { waitForServer } from "../../kubectl.ts";
-import { findNode, findSite } from "../../site.ts";
-import { waitForApi } from "../../wait-for-api.ts";
+import { CommandError } from "@cluster-os/std";
+import { readObject } from "../../cluster/api-objects.ts";
+import type { Context } from "../../cluster/context.ts";
+import type { Host } from "../../cluster/hosts.ts";
+import { waitForServer } from "../../cluster/kubectl.ts";
+import { findNode, findSite } from "../../cluster/site.ts";
+import { waitForApi } from "../../cluster/wait-for-api.ts";
 import { followRelease } from "../upgrade-release.ts";
 import { planDrivers } from "./plan.ts";
 import { runTestJob } from "./test-job.ts";

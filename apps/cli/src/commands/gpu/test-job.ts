@@ -1,10 +1,10 @@
 /** Checks that a SLURM job sees a node's GPU. */
 import { SLURM_CLUSTER_NAME, SlurmCluster, type SlurmClusterSpec } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
-import { readObject } from "../../api-objects.ts";
-import type { Context } from "../../command.ts";
-import type { Host } from "../../hosts.ts";
-import { waitForApi } from "../../wait-for-api.ts";
+import { readObject } from "../../cluster/api-objects.ts";
+import type { Context } from "../../cluster/context.ts";
+import type { Host } from "../../cluster/hosts.ts";
+import { waitForApi } from "../../cluster/wait-for-api.ts";
 
 /** After a reboot, the node reports its cards, the operator reconfigures SLURM, and slurmd waits for /home. */
 const REGISTRATION_MS = 300_000;

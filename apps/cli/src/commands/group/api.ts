@@ -12,13 +12,15 @@ import {
   type ClusterGroupSpec,
   type ClusterUserObject,
 } from "@cluster-os/api";
+import { unlessConflict } from "@cluster-os/kube/error";
 import { resourceOfDefinition, RESOURCES } from "@cluster-os/kube/resource";
-import { callApi, type ApiCall } from "../../api-call.ts";
-import { creating, deleting, unlessConflict } from "../../api-objects.ts";
-import { CommandError, type Context } from "../../command.ts";
-import { waitForServer } from "../../kubectl.ts";
-import type { Host } from "../../hosts.ts";
-import { findSite } from "../../site.ts";
+import { CommandError } from "@cluster-os/std";
+import { callApi, type ApiCall } from "../../cluster/api-call.ts";
+import { creating, deleting } from "../../cluster/api-objects.ts";
+import type { Context } from "../../cluster/context.ts";
+import type { Host } from "../../cluster/hosts.ts";
+import { waitForServer } from "../../cluster/kubectl.ts";
+import { findSite } from "../../cluster/site.ts";
 import { UserApi } from "../user/api.ts";
 
 const GROUPS = resourceOfDefinition<ClusterGroupObject>(ClusterGroup);

@@ -1,8 +1,9 @@
 import { ClusterGroupSpecSchema, GroupName, type ClusterUserObject } from "@cluster-os/api";
 import { nearest } from "@cluster-os/config";
+import { CommandError, UsageError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
+import type { Context } from "../../cluster/context.ts";
 import { command, NO_WAIT, OUTPUT, type Command } from "../../command-line/command.ts";
-import { CommandError, UsageError, type Context } from "../../command.ts";
 import { requireUser } from "../user/subcommands.ts";
 import { GroupApi } from "./api.ts";
 import { renderGroups, viewOf, type GroupView } from "./view.ts";

@@ -12,10 +12,9 @@ import {
   type ImportedImage,
 } from "@cluster-os/api";
 import { RESOURCES } from "@cluster-os/kube/resource";
-import { changeConfiguration, readConfiguration } from "../../cluster-configuration.ts";
-import { CommandError } from "../../command.ts";
-import { parseJson } from "../../json.ts";
-import type { Server } from "../kubeconfig/server.ts";
+import { CommandError, parseJson } from "@cluster-os/std";
+import { changeConfiguration, readConfiguration } from "../../cluster/configuration.ts";
+import type { Server } from "../../cluster/server.ts";
 
 type Images = readonly ImportedImage[];
 

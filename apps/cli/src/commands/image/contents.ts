@@ -2,8 +2,8 @@
 import { hash } from "node:crypto";
 import { posix } from "node:path";
 import { digestHex, ImageDigest, ImageManifest, type Architecture } from "@cluster-os/api";
+import { parseJson } from "@cluster-os/std";
 import { z } from "zod";
-import { parseJson } from "../../json.ts";
 import type { Archive, ArchiveFile } from "./archive.ts";
 
 const MEDIA_TYPE = "application/vnd.oci.image";

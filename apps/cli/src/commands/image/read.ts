@@ -6,9 +6,8 @@ import {
   MAX_IMAGE_BYTES,
   type Architecture,
 } from "@cluster-os/api";
-import { describeError } from "@cluster-os/std";
+import { describeError, CommandError } from "@cluster-os/std";
 import { parseFamiliarName, Reference } from "@swimlane/docker-reference";
-import { CommandError } from "../../command.ts";
 import { scanArchive } from "./archive.ts";
 import { findImages, platformsOf, type ArchivedImage } from "./contents.ts";
 

@@ -1,8 +1,8 @@
 import { Readable } from "node:stream";
 import { digestHex, IMAGE_STAGING_DIRECTORY, imageSpaceProblem } from "@cluster-os/api";
-import { CommandError } from "../../command.ts";
-import { outputOf } from "../../program-output.ts";
-import type { Host } from "../../hosts.ts";
+import { CommandError } from "@cluster-os/std";
+import type { Host } from "../../cluster/hosts.ts";
+import { outputOf } from "../../cluster/program-output.ts";
 import { visitEntries } from "./archive.ts";
 import type { ArchivedImage } from "./contents.ts";
 

@@ -13,13 +13,13 @@ import {
   type PlainObject,
 } from "@cluster-os/api";
 import type { Resource } from "@cluster-os/kube";
-import { when } from "@cluster-os/kube/error";
+import { when, unlessConflict } from "@cluster-os/kube/error";
 import { pathOf, resourceOf, RESOURCES } from "@cluster-os/kube/resource";
-import { deleting, unlessConflict } from "../../api-objects.ts";
-import { CommandError } from "../../command.ts";
+import { CommandError } from "@cluster-os/std";
+import { deleting } from "../../cluster/api-objects.ts";
+import type { Server } from "../../cluster/server.ts";
 import { UserApi } from "../user/api.ts";
 import { requireUser } from "../user/subcommands.ts";
-import type { Server } from "./server.ts";
 
 const ADMISSION = { group: "admissionregistration.k8s.io", version: "v1beta1", namespaced: false };
 const MUTATING_POLICIES: readonly Resource[] = [

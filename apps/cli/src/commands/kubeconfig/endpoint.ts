@@ -8,12 +8,12 @@ import {
   type ClusterNodeObject,
 } from "@cluster-os/api";
 import { resourceOfDefinition } from "@cluster-os/kube/resource";
-import { changeConfiguration, readConfiguration } from "../../cluster-configuration.ts";
-import { CommandError } from "../../command.ts";
-import { kubectlCommand } from "../../kubectl.ts";
-import { outputOf } from "../../program-output.ts";
+import { CommandError } from "@cluster-os/std";
+import { changeConfiguration, readConfiguration } from "../../cluster/configuration.ts";
+import { kubectlCommand } from "../../cluster/kubectl.ts";
+import { outputOf } from "../../cluster/program-output.ts";
+import type { Server } from "../../cluster/server.ts";
 import { apiUrl, TLS_SERVER_NAME, type Endpoint } from "./render.ts";
-import type { Server } from "./server.ts";
 
 const ADDRESS_PROGRAM = "/usr/lib/cluster-os/libexec/api-address";
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);

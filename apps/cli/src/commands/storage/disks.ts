@@ -13,7 +13,7 @@ import {
   type Disk,
   type Examination,
 } from "@cluster-os/disks";
-import { CommandError } from "../../command.ts";
+import { CommandError } from "@cluster-os/std";
 import {
   awaitAgent,
   confirmErase,

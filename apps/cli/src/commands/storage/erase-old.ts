@@ -1,7 +1,7 @@
 import { readdir, utimes } from "node:fs/promises";
 import { STORAGE_DISCARD_MARKER, StorageNodeSpec } from "@cluster-os/api";
+import { CommandError } from "@cluster-os/std";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
-import { CommandError } from "../../command.ts";
 import { awaitAgent, confirmErase, readDesired, type StorageHost } from "./host.ts";
 
 /** Has storage-agent erase the data of every Ceph cluster but the one that the node uses. */

@@ -1,16 +1,10 @@
 /** The files through which `cluster-os storage` and storage-agent communicate. */
 import { mkdir, readdir, stat } from "node:fs/promises";
-import {
-  ADDED_DISKS_DIRECTORY,
-  AddedDisk,
-  parseStorageJson,
-  StorageNodeSpec,
-  StorageNodeStatus,
-} from "@cluster-os/api";
+import { ADDED_DISKS_DIRECTORY, AddedDisk, StorageNodeSpec, StorageNodeStatus } from "@cluster-os/api";
 import type { DeviceScope } from "@cluster-os/disks";
-import { delay, readFileIfExists, writeFileAtomic } from "@cluster-os/std/drivers";
-import type { z } from "zod";
-import { CommandError, type Context } from "../../command.ts";
+import { CommandError } from "@cluster-os/std";
+import { delay, readJsonIfValid, writeFileAtomic } from "@cluster-os/std/drivers";
+import type { Context } from "../../cluster/context.ts";
 
 const WAIT_MS = 180_000;
 
@@ -23,12 +17,8 @@ export interface StorageHost {
   readonly isConfirmed: boolean;
 }
 
-async function read<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
-  return parseStorageJson((await readFileIfExists(path))?.toString("utf8") ?? "", schema);
-}
-
 export function readDesired({ state }: StorageHost): Promise<StorageNodeSpec | undefined> {
-  return read(`${state}/desired.json`, StorageNodeSpec);
+  return readJsonIfValid(`${state}/desired.json`, StorageNodeSpec);
 }
 
 /** Undefined unless storage-agent has written its report within the last minute. */
@@ -37,13 +27,15 @@ export async function readReport({
   context,
 }: StorageHost): Promise<StorageNodeStatus | undefined> {
   const writtenAt = (await stat(reportPath).catch(() => undefined))?.mtimeMs ?? -Infinity;
-  return context.clock.wallTime() - writtenAt < 60_000 ? read(reportPath, StorageNodeStatus) : undefined;
+  return context.clock.wallTime() - writtenAt < 60_000
+    ? readJsonIfValid(reportPath, StorageNodeStatus)
+    : undefined;
 }
 
 export async function readAddedDisks({ state }: StorageHost): Promise<AddedDisk[]> {
   const directory = `${state}/${ADDED_DISKS_DIRECTORY}`;
   const names = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith(".json"));
-  const disks = await Promise.all(names.map((name) => read(`${directory}/${name}`, AddedDisk)));
+  const disks = await Promise.all(names.map((name) => readJsonIfValid(`${directory}/${name}`, AddedDisk)));
   return disks.filter((disk) => disk !== undefined);
 }
 

@@ -1,9 +1,8 @@
 import { mkdir, mkdtemp, open, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describeError } from "@cluster-os/std";
+import { describeError, CommandError } from "@cluster-os/std";
 import { execa } from "execa";
-import { CommandError } from "../../command.ts";
 import type { Report } from "./collect.ts";
 
 const ROOT = "cluster-os-support";

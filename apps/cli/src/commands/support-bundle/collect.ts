@@ -1,6 +1,6 @@
 import { decodeConfigFile, parseConfigFile, type ClusterConfigFile } from "@cluster-os/config";
 import { z } from "zod";
-import type { Host } from "../../hosts.ts";
+import type { Host } from "../../cluster/hosts.ts";
 import { redactJson, redactText } from "./redact.ts";
 import { NODE_SOURCES, type Sources } from "./sources.ts";
 

@@ -1,4 +1,4 @@
-import { kubectlCommand } from "../../kubectl.ts";
+import { kubectlCommand } from "../../cluster/kubectl.ts";
 
 /** The command whose output becomes each file. None reads a key, a Secret, a process's arguments or a path under /home. */
 export type Sources = Readonly<Record<string, readonly string[]>>;

@@ -18,14 +18,15 @@ import {
   type UidLedger,
 } from "@cluster-os/api";
 import type { KubeObject } from "@cluster-os/kube";
+import { unlessConflict } from "@cluster-os/kube/error";
 import { resourceOfDefinition, RESOURCES } from "@cluster-os/kube/resource";
-import { callApi, type ApiCall } from "../../api-call.ts";
-import { creating, deleting, readObject, unlessConflict } from "../../api-objects.ts";
-import type { Context } from "../../command.ts";
-import { waitForServer } from "../../kubectl.ts";
-import type { Host } from "../../hosts.ts";
-import { findSite } from "../../site.ts";
-import { waitForApi } from "../../wait-for-api.ts";
+import { callApi, type ApiCall } from "../../cluster/api-call.ts";
+import { creating, deleting, readObject } from "../../cluster/api-objects.ts";
+import type { Context } from "../../cluster/context.ts";
+import type { Host } from "../../cluster/hosts.ts";
+import { waitForServer } from "../../cluster/kubectl.ts";
+import { findSite } from "../../cluster/site.ts";
+import { waitForApi } from "../../cluster/wait-for-api.ts";
 
 const USERS = resourceOfDefinition<ClusterUserObject>(ClusterUser);
 const SLURM_CLUSTERS = resourceOfDefinition<KubeObject & { readonly spec?: Partial<SlurmClusterSpec> }>(

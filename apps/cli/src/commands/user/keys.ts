@@ -1,5 +1,6 @@
 import { MAX_PUBLIC_KEY_BYTES, readPublicKeys } from "@cluster-os/config";
-import { CommandError, type Context } from "../../command.ts";
+import { CommandError } from "@cluster-os/std";
+import type { Context } from "../../cluster/context.ts";
 
 /** Reads the public keys in files. */
 export async function readSshKeys(

@@ -15,9 +15,10 @@ import {
   type ClusterUserObject,
   type JupyterHubObject,
 } from "@cluster-os/api";
+import { CommandError } from "@cluster-os/std";
 import { systemRng } from "@cluster-os/std/drivers";
-import { CommandError, type Context } from "../../command.ts";
-import { OPEN_PORT } from "../../jupyter/summary.ts";
+import type { Context } from "../../cluster/context.ts";
+import { OPEN_PORT } from "../status/jupyter.ts";
 import type { UserApi } from "./api.ts";
 
 export interface IssuedLink {

@@ -1,8 +1,9 @@
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { hash } from "bcryptjs";
 import { PASSWORD_COST, userPasswordProblem } from "@cluster-os/api";
-import { CommandError, UsageError, type Output } from "../../command.ts";
+import { CommandError, UsageError } from "@cluster-os/std";
+import { hash } from "bcryptjs";
+import type { Output } from "../../output/printer.ts";
 
 export type Input = Readable & { readonly isTTY?: boolean };
 

@@ -8,10 +8,11 @@ import {
   type ClusterUserObject,
 } from "@cluster-os/api";
 import { nearest } from "@cluster-os/config";
+import { CommandError, UsageError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
+import type { Context } from "../../cluster/context.ts";
 import { command, NO_WAIT, OUTPUT, type Command } from "../../command-line/command.ts";
 import { parseWhole } from "../../command-line/parse.ts";
-import { CommandError, UsageError, type Context } from "../../command.ts";
 import { UserApi } from "./api.ts";
 import { importUsers } from "./import/command.ts";
 import { readSshKeys } from "./keys.ts";

@@ -1,4 +1,4 @@
-import { shortMessage } from "../../environments/view.ts";
+import { shortMessage } from "../../output/environments.ts";
 import { finding, type Finding } from "../catalogue.ts";
 import type { HostFacts } from "../facts.ts";
 

@@ -4,7 +4,7 @@ import {
   type SharedFilesystemObject,
   type StorageNodeStatus,
 } from "@cluster-os/api";
-import { currentFilesystem } from "../../storage/current.ts";
+import { currentFilesystem } from "../../cluster/storage/current.ts";
 import { finding, type Finding } from "../catalogue.ts";
 import type { HostFacts } from "../facts.ts";
 

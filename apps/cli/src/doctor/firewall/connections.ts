@@ -1,11 +1,20 @@
 import type { NodeStatus } from "@cluster-os/api";
 import { Timeouts } from "@cluster-os/std";
-import type { Host } from "../../hosts.ts";
-import { isMember } from "../../best-informed.ts";
+import { isMember } from "../../cluster/best-informed.ts";
+import type { Host } from "../../cluster/hosts.ts";
+import { readFrom } from "../../cluster/read.ts";
 import type { ConnectionFacts } from "../facts.ts";
-import { readFrom } from "../read.ts";
-import { lanFlows, lanHostOf, MESH_FLOWS, POD_BRIDGE, POD_FLOW } from "./flows.ts";
-import type { Flow, FlowPath, LanPorts, Peer } from "./flows.ts";
+import {
+  lanFlows,
+  lanHostOf,
+  MESH_FLOWS,
+  POD_BRIDGE,
+  POD_FLOW,
+  type Flow,
+  type FlowPath,
+  type LanPorts,
+  type Peer,
+} from "./flows.ts";
 import { isPathOpen, probe } from "./probe.ts";
 
 /** Long enough for TCP to repeat a lost SYN. */

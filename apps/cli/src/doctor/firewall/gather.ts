@@ -1,7 +1,7 @@
 import type { NodeStatus } from "@cluster-os/api";
-import type { Host } from "../../hosts.ts";
+import type { Host } from "../../cluster/hosts.ts";
+import { readFrom } from "../../cluster/read.ts";
 import type { IptablesFacts, HostFacts } from "../facts.ts";
-import { readFrom } from "../read.ts";
 import { findBlockers, readChains } from "./blockers.ts";
 import { tryConnections, tryFromPod } from "./connections.ts";
 import { DEFAULT_PORTS, forwarded, linkTo, POD_BRIDGE, type LanPorts } from "./flows.ts";

@@ -1,6 +1,6 @@
-import type { Host } from "../../hosts.ts";
+import type { Host } from "../../cluster/hosts.ts";
+import { readFrom } from "../../cluster/read.ts";
 import type { ProbeResult } from "../facts.ts";
-import { readFrom } from "../read.ts";
 
 export interface Target {
   /** A numeric address; a link-local one includes its zone. */

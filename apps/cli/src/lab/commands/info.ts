@@ -1,6 +1,6 @@
+import { CommandError } from "@cluster-os/std";
+import { findLabMachine } from "../../cluster/site.ts";
 import { command } from "../../command-line/command.ts";
-import { CommandError } from "../../command.ts";
-import { findLabMachine } from "../../site.ts";
 import type { LabCommand } from "../control.ts";
 
 export const info: LabCommand = command({

@@ -1,6 +1,6 @@
+import { findLabMachine } from "../../cluster/site.ts";
 import { command } from "../../command-line/command.ts";
 import { parseWhole } from "../../command-line/parse.ts";
-import { findLabMachine } from "../../site.ts";
 import type { LabCommand } from "../control.ts";
 
 /**

@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
+import { CommandError } from "@cluster-os/std";
+import type { LabMachine } from "../../cluster/hosts.ts";
+import { hasJupyter } from "../../cluster/jupyter.ts";
 import { command } from "../../command-line/command.ts";
 import { parseWhole } from "../../command-line/parse.ts";
-import { CommandError } from "../../command.ts";
-import type { LabMachine } from "../../hosts.ts";
-import { hasJupyter } from "../../jupyter/read.ts";
-import { describeLogin, OPEN_PORT } from "../../jupyter/summary.ts";
+import { describeLogin, OPEN_PORT } from "../../commands/status/jupyter.ts";
 import type { LabCommand, LabContext } from "../control.ts";
 
 const HTTPS_PORT = 443;

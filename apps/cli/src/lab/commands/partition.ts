@@ -1,6 +1,6 @@
+import { UsageError } from "@cluster-os/std";
+import { findLabMachine } from "../../cluster/site.ts";
 import { command } from "../../command-line/command.ts";
-import { UsageError } from "../../command.ts";
-import { findLabMachine } from "../../site.ts";
 import type { LabCommand, LabContext } from "../control.ts";
 
 export const partition: LabCommand = command({

@@ -1,5 +1,5 @@
+import { findLabMachine } from "../../cluster/site.ts";
 import { command } from "../../command-line/command.ts";
-import { findLabMachine } from "../../site.ts";
 import type { LabCommand } from "../control.ts";
 
 export const start: LabCommand = command({

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { treeBuilds } from "@cluster-os/lab";
+import { CommandError } from "@cluster-os/std";
 import { execa } from "execa";
-import { CommandError } from "../../command.ts";
 import type { LabDriver } from "../control.ts";
 
 /** Updates the packages and the machines' Debian root file system. It is fast if they are current. */

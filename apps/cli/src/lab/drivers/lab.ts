@@ -14,9 +14,15 @@ import {
   type Machine as RealMachine,
   type MachineResource,
 } from "@cluster-os/lab";
-import { describeError, Timeouts } from "@cluster-os/std";
-import { CommandError } from "../../command.ts";
-import type { Captured, KubeAccess, LabMachine, LocalApi, LogChoice, RunOptions } from "../../hosts.ts";
+import { describeError, Timeouts, CommandError } from "@cluster-os/std";
+import type {
+  Captured,
+  KubeAccess,
+  LabMachine,
+  LocalApi,
+  LogChoice,
+  RunOptions,
+} from "../../cluster/hosts.ts";
 import type { LabControl, LabDriver, LabUpOptions } from "../control.ts";
 import { buildLab } from "./build.ts";
 import { dialFrom, tunnel } from "./tunnel.ts";

@@ -1,6 +1,6 @@
 import { Duplex, PassThrough, Writable } from "node:stream";
 import type { Machine } from "@cluster-os/lab";
-import { CommandError } from "../../command.ts";
+import { CommandError } from "@cluster-os/std";
 
 /** The host has no route into the lab, so bytes go through a command in the machine. It ends when either side closes. */
 const RELAY = `exec 3<>"/dev/tcp/$1/$2" || exit 1

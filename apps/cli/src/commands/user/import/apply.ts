@@ -8,8 +8,9 @@ import {
   userNameOf,
   type ClusterUserObject,
 } from "@cluster-os/api";
+import { CommandError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
-import { CommandError, type Context } from "../../../command.ts";
+import type { Context } from "../../../cluster/context.ts";
 import type { GroupApi } from "../../group/api.ts";
 import type { UserApi } from "../api.ts";
 import { viewOf } from "../view.ts";

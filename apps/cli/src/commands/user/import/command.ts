@@ -1,5 +1,6 @@
+import { CommandError, UsageError } from "@cluster-os/std";
+import type { Context } from "../../../cluster/context.ts";
 import { command, NO_WAIT, OUTPUT, type Command } from "../../../command-line/command.ts";
-import { CommandError, UsageError, type Context } from "../../../command.ts";
 import { GroupApi } from "../../group/api.ts";
 import { issueLinks } from "../links.ts";
 import { applyPlan, readState, waitForAccounts } from "./apply.ts";
