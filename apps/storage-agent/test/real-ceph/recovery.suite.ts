@@ -53,7 +53,8 @@ describe("three nodes", function () {
       [a, b].every(({ report }) => report?.osd?.state === "Stopped"),
     );
     await cluster.settle(1, 1);
-    expect(Number(await a.shell(VERIFY))).to.equal(100);
+    // A node that learns of the recovery mounts again, and its report follows up to a second later.
+    await cluster.until("every file on a", async () => Number(await a.shell(VERIFY)) === 100);
     for (const lost of [a, b]) expect(c.desired?.takeover?.lostOsds).to.include(lost.report?.osd?.uuid);
     expect([a, b].map(hasArchivedStore)).to.deep.equal([true, true]);
   });
