@@ -6,7 +6,7 @@ import { LIMIT_HOOKS } from "./templates/job-submit.ts";
 
 const PREFIX = "user-limit.";
 /** When root sets a job's licenses to this, job_submit.lua replaces it with those that the job needs. */
-const RECOUNT = `${PREFIX}recount`;
+export const RECOUNT = `${PREFIX}recount`;
 const KINDS = ["cpus", "gpus", "jobs"] as const;
 
 /** Enforces users' limits as licenses such as user-limit.ada.cpus, which need no database (docs/adr/0064). */

@@ -28,6 +28,11 @@ describe("lending from the real SLURM", function () {
     expect(seen["cancelled"]?.["output"]).to.contain("pods use its memory");
   });
 
+  it("keeps counting a cancelled loan against its owner's limit, although a job took its license", () => {
+    expect(seen["limited"]).to.include({ loan: "grace user-limit.grace.jobs:1", next: "PD" });
+    expect(seen["limited"]?.["licenses"]).to.include("Total=1 Used=1 ");
+  });
+
   it("does not delete a node that has suspended jobs", () => {
     expect(seen["deletions"]).to.deep.equal([]);
   });

@@ -1,6 +1,7 @@
 /** The SLURM commands for loans, and their output. */
 import type { SlurmNodeSettings } from "@cluster-os/api";
 import { SlurmOutputError } from "../command-output.ts";
+import { RECOUNT } from "../user-limits.ts";
 import type { JobRequest, LendAction, LendingState, LoanJob, NodeAllocation } from "./lend.ts";
 
 export type Command = readonly [program: string, ...args: string[]];
@@ -66,6 +67,10 @@ export function lendCommand(action: LendAction, node: string, queue: Queue): Com
       return ["scontrol", "update", `JobId=${action.job}`, `Priority=${URGENT}`];
     case "remove-time-limit":
       return ["scontrol", "update", `JobId=${action.job}`, "TimeLimit=UNLIMITED"];
+    case "waive-limits":
+      return ["scontrol", "update", `JobId=${action.job}`, "Licenses="];
+    case "restore-limits":
+      return ["scontrol", "update", `JobId=${action.job}`, `Licenses=${RECOUNT}`];
     case "suspend":
       return ["scontrol", "suspend", String(action.job)];
     case "cancel":

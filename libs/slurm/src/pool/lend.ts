@@ -16,6 +16,8 @@ const LoanRecord = z.object({
   hasStarted: z.boolean(),
   /** Why the job is pending, or was rejected. */
   reason: z.string().optional(),
+  /** The job that does not count against its owner's limits yet, because it had to start beyond them. */
+  waivedJob: z.int().optional(),
 });
 export type LoanRecord = z.infer<typeof LoanRecord>;
 
@@ -58,7 +60,11 @@ export interface LendObserved {
 
 export type LendAction =
   | { readonly kind: "submit"; readonly loan: JobRequest }
-  | { readonly kind: "prioritize" | "remove-time-limit" | "suspend" | "cancel"; readonly job: number };
+  | {
+      readonly kind:
+        "prioritize" | "remove-time-limit" | "waive-limits" | "restore-limits" | "suspend" | "cancel";
+      readonly job: number;
+    };
 
 export type JobRequest = Pick<Loan, "id" | "comment" | "owner" | "cpus" | "memoryMib">;
 
@@ -68,8 +74,10 @@ export interface LendPlan {
   readonly actions: readonly LendAction[];
 }
 
-/** Reasons for which one user's job does not start although the node has room. */
-const OWNER_IS_BLOCKED = /^(Licenses|Assoc|QOS|Max|Invalid|Account|BeginTime|Dependency|rejected)/;
+/** Reasons for which SLURM starts no job of this user although the node has room, and which root cannot waive. */
+const OWNER_IS_BLOCKED = /^(Assoc|QOS|Max|Invalid|Account|rejected)/;
+/** Reasons that the owner can give a pending job. */
+const IS_POSTPONED = /^(BeginTime|Dependency)/;
 
 const sum = (items: readonly { readonly memoryMib: number }[]): number =>
   items.reduce((total, { memoryMib }) => total + memoryMib, 0);
@@ -157,7 +165,11 @@ function planJobs(
     const job = jobOf(record, allocation);
     if (!job && !listed && !isOwed) return [];
     if (!job) return [{ kind: "submit", loan: dropsOwner ? { ...loan, owner: undefined } : loan }];
-    if (job.state === "pending" ? dropsOwner : cancelsJobs) return [{ kind: "cancel", job: job.id }];
+    const isStuck = dropsOwner || (isOwed && IS_POSTPONED.test(job.reason));
+    if (job.state === "pending" ? isStuck : cancelsJobs) return [{ kind: "cancel", job: job.id }];
+    if (record.waivedJob === job.id) {
+      if (job.state === "running") return [{ kind: "restore-limits", job: job.id }];
+    } else if (isOwed && record.reason === "Licenses") return [{ kind: "waive-limits", job: job.id }];
     return adjustments(job, isOwed, listed?.cpus === 0).map((kind) => ({ kind, job: job.id }));
   });
   const strays = allocation.jobs.filter(({ id }) => !loans.some(({ job }) => job === id));
@@ -181,6 +193,22 @@ export function withSubmission(state: LendingState, id: string, result: number |
   const change =
     typeof result === "number" ? { job: result, reason: undefined } : { reason: `rejected: ${result}` };
   return { ...state, loans: state.loans.map((loan) => (loan.id === id ? { ...loan, ...change } : loan)) };
+}
+
+/** Records the result of an action on a job's limits. After most errors, the action is planned again. */
+export function withLimitChange(
+  state: LendingState,
+  action: LendAction,
+  error: string | undefined,
+): LendingState {
+  if (action.kind !== "waive-limits" && action.kind !== "restore-limits") return state;
+  // This error means that no user has a limit any more.
+  if (error !== undefined && !/invalid license/i.test(error)) return state;
+  const waivedJob = action.kind === "waive-limits" ? action.job : undefined;
+  return {
+    ...state,
+    loans: state.loans.map((loan) => (loan.job === action.job ? { ...loan, waivedJob } : loan)),
+  };
 }
 
 export function poolStatusOf(

@@ -8,6 +8,8 @@ cp "$REPOSITORY/infra/deb/cluster-os-slurm/root/usr/lib/cluster-os/libexec/slurm
 mkdir -p "$dir/first" "$root/var/lib/slurm-tmp"
 "$NODE" --conditions=@cluster-os/source "$PROGRAM" "$dir/first"
 inside useradd --uid 10000 ada
+inside useradd --uid 10001 grace
+install -D --target-directory="$root/etc/slurm" "$dir/first/job_submit.lua"
 start_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=2 RealMemory=1000" >"$seen/slurmd.log" 2>&1 &
 eventually idle

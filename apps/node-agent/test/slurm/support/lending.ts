@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Loan } from "@cluster-os/api";
-import { parseNodes, planRegistered, renderConfig } from "@cluster-os/slurm";
+import { parseNodes, planRegistered, renderConfig, withUserLimits } from "@cluster-os/slurm";
 import { silentLogger, Timeouts } from "@cluster-os/std";
 import { systemClock, waitFor } from "@cluster-os/std/drivers";
 import { PoolHost } from "../../../src/roles/slurm/pool/host.ts";
@@ -10,7 +10,8 @@ import { Lender } from "../../../src/roles/slurm/pool/lender.ts";
 
 const [directory] = process.argv.slice(2);
 if (directory !== undefined) {
-  const { files } = renderConfig("default", { partitions: [{ name: "all", maxTime: "60" }] }, []);
+  const config = renderConfig("default", { partitions: [{ name: "all", maxTime: "60" }] }, []);
+  const { files } = withUserLimits(config, { userLimits: [{ name: "grace", jobs: 1 }] });
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
   process.exit(0);
 }
@@ -116,6 +117,25 @@ await sh(
 );
 await sh("slurmd -Z -N n-a --conf-server slurmctl --conf 'CPUs=2 RealMemory=1000' >/dev/null 2>&1");
 await lendUntil("S S S");
+
+loans = [loan("e", 100, 1, 10_001)];
+await lendUntil("R");
+const asGrace = "setpriv --reuid=grace --regid=grace --clear-groups";
+for (const name of ["first", "second"])
+  await sh(
+    `${asGrace} sbatch --job-name=${name} --mem=10M --chdir=/ --output=/dev/null --wrap='exec sleep 900'`,
+  );
+await sh(`${asGrace} scancel --name=pod-loan@n-a`);
+await until("the job that takes the loan's license", async () => (await queue("%t", "first")) === "R");
+await lendUntil("R");
+await sh("scancel --name=first");
+await until("the end of that job", async () => (await queue("%t", "first")) === "");
+seen["limited"] = {
+  loan: await queue("%u %W"),
+  licenses: await sh("scontrol --oneliner show licenses"),
+  next: await queue("%t", "second"),
+};
+await sh("scancel --name=second");
 
 loans = [];
 await lendUntil("");

@@ -7,6 +7,7 @@ import {
   planLending,
   poolStatusOf,
   renderClaim,
+  withLimitChange,
   withSubmission,
   type LendAction,
   type LendingState,
@@ -142,8 +143,12 @@ export class Lender {
     const isDone = typeof result === "number";
     if (isDone) this.#logger.info("changed a loan's job", { action: action.kind, ...subject });
     else this.#logger.warn("cannot change a loan's job", { action: action.kind, ...subject, error: result });
-    if (action.kind === "submit" && this.#state)
-      await this.#save(pool, withSubmission(this.#state, action.loan.id, result), signal);
+    const state =
+      this.#state &&
+      (action.kind === "submit"
+        ? withSubmission(this.#state, action.loan.id, result)
+        : withLimitChange(this.#state, action, isDone ? undefined : result));
+    if (state && state !== this.#state) await this.#save(pool, state, signal);
     signal.throwIfAborted();
     return isDone;
   }
