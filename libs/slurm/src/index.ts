@@ -49,3 +49,5 @@ export { jobsOnNodeArguments, planLostFiles, type LostFilesAction } from "./lost
 export { isFailureReason } from "./drain-owner.ts";
 export { DrainRecovery, type DrainInputs } from "./drain-recovery.ts";
 export * from "./deprecated.ts";
+export { LOCKED_USERS_PATH, withLockedUsers } from "./locked-users.ts";
+export { withLimitChange } from "./pool/lend.ts";

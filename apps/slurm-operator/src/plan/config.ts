@@ -1,6 +1,7 @@
 import type { SlurmClusterSpec, SlurmConfig } from "@cluster-os/api";
 import {
   managedClusterOf,
+  withLockedUsers,
   withMail,
   withManagedDatabase,
   withPriorities,
@@ -14,7 +15,7 @@ export interface PlannedConfig {
   readonly accounting: AccountingMode;
 }
 
-/** Adds mail, users' limits, the managed database and priorities to a rendered configuration. `present` is the one that the nodes have now. */
+/** Adds mail, users' limits and locks, the managed database and priorities to a rendered configuration. `present` is the one that the nodes have now. */
 export function withServices(
   rendered: SlurmConfig,
   { spec, nodeInfos }: { readonly spec: SlurmClusterSpec; readonly nodeInfos: readonly NodeInfo[] },
@@ -23,7 +24,7 @@ export function withServices(
   const accounting = accountingMode(spec, nodeInfos, managedClusterOf(present?.files ?? {}) !== undefined);
   const config = withUserLimits(withMail(rendered, spec), spec);
   return {
-    config: withPriorities(accounting === "Managed" ? withManagedDatabase(config) : config),
+    config: withLockedUsers(withPriorities(accounting === "Managed" ? withManagedDatabase(config) : config)),
     accounting,
   };
 }

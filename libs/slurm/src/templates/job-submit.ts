@@ -185,3 +185,29 @@ function slurm_job_modify(change, job, partitions, uid)
   return reject_reserved(change) or modify(change, job, partitions, uid)
 end
 `;
+
+/** Reads the file at each request, so that a lock needs no reconfiguration. Root can still change a locked user's jobs. */
+export const LOCK_HOOKS = `
+local submit, modify = slurm_job_submit, slurm_job_modify
+
+local function reject_locked(uid)
+  local file = io.open("<%= path %>")
+  if not file then return nil end
+  local text = file:read("*a") or ""
+  file:close()
+  for locked in text:gmatch("%d+") do
+    if tonumber(locked) == uid then
+      slurm.log_user("your account is disabled, so it cannot submit or change jobs: ask an administrator")
+      return slurm.ESLURM_ACCESS_DENIED
+    end
+  end
+end
+
+function slurm_job_submit(job, partitions, uid)
+  return reject_locked(job.user_id) or submit(job, partitions, uid)
+end
+
+function slurm_job_modify(change, job, partitions, uid)
+  return reject_locked(uid) or modify(change, job, partitions, uid)
+end
+`;
