@@ -35,6 +35,10 @@ describe("reserve-ports", function () {
     await mkdir(join(directory, "bin"));
     await compileReservePorts(join(directory, "bin/reserve-ports"));
     await cp(join(UNIT_DIRECTORY, "libexec/service-ports"), join(directory, "libexec/service-ports"));
+    await cp(
+      join(UNIT_DIRECTORY, "../deb/cluster-os/root/usr/lib/cluster-os/service-ports.env"),
+      join(directory, "service-ports.env"),
+    );
   });
 
   after(() => directory && rm(directory, { recursive: true }));
@@ -68,6 +72,12 @@ describe("reserve-ports", function () {
       "adds the monitoring ports while alerts are sent",
       "touch /var/lib/cluster-os/sends-alerts; mode Fixed; denied 10000 INET STREAM 293 294 8080 8691 8692 8693",
       "293 294 8691 8692 8693",
+    ],
+    ["always reserves the port of PXE", "mode Fixed; denied 10000 INET DGRAM 4010 4011", "4011"],
+    [
+      "takes all lists at once",
+      `touch /var/lib/cluster-os/sends-alerts; mode Pool; denied 10000 INET STREAM ${SERVICES}`,
+      SERVICES,
     ],
     ["covers IPv6", `denied 10000 INET6 STREAM ${SERVICES} ${USERS}`, SERVICES],
     ["distinguishes UDP from TCP", "denied 10000 INET DGRAM 6817 8686 51820", "8686 51820"],

@@ -1,7 +1,7 @@
 import { NODE_LAN_ANNOTATION, PORTS_ASSIGNED_CONDITION, setCondition } from "@cluster-os/api";
 import type { Node } from "@cluster-os/kube";
 import { expect } from "chai";
-import { planLoadBalancers, type Service } from "../src/addons/plan-load-balancers.ts";
+import { planLoadBalancers, type Assignment, type Service } from "../src/addons/plan-load-balancers.ts";
 
 function node(
   index: number,
@@ -49,6 +49,15 @@ describe("planLoadBalancers", () => {
     ["rejects a port within a reserved range", { ports: tcp(61_500) }, "PortReserved"],
     ["rejects WireGuard's port", { ports: [{ port: 51_820, protocol: "UDP" }] }, "PortReserved"],
     ["assigns the same port number over TCP", { ports: tcp(51_820) }, BOTH],
+    ["rejects network boot's HTTP port", { ports: tcp(296) }, "PortReserved"],
+    ...[67, 69, 4011].map(
+      (port) =>
+        [
+          `rejects network boot's UDP port ${port}`,
+          { ports: [{ port, protocol: "UDP" }] },
+          "PortReserved",
+        ] as const,
+    ),
     ["rejects SCTP", { ports: [{ port: 9000, protocol: "SCTP" }] }, "UnsupportedProtocol"],
     [
       "rejects 65 ports",
@@ -63,6 +72,30 @@ describe("planLoadBalancers", () => {
       expect(outcomes(service(2020, spec))).to.deep.equal([expected]);
     });
   }
+
+  it("leaves a port of network boot to a Service that has it, also through an outage, but adds none", () => {
+    const ports = tcp(296);
+    const conditionsOf = (result: Assignment["condition"]) =>
+      setCondition(
+        [],
+        { ...result, type: PORTS_ASSIGNED_CONDITION, observedGeneration: 0 },
+        "2021-01-01T00:00:00Z",
+      );
+    const conditions = conditionsOf({ status: "True", reason: "Assigned", message: "" });
+    let old: Service = {
+      ...service(2020, { ports }),
+      status: { conditions, loadBalancer: { ingress: [{ ports }] } },
+    };
+    for (let pass = 0; pass < 3; pass += 1) {
+      expect(outcomes(old)).to.deep.equal([BOTH]);
+      const { condition } = planLoadBalancers({ services: [old], nodes: [], endpointNodes: () => [] }).get(
+        old,
+      )!;
+      old = { ...old, status: { conditions: conditionsOf(condition) } };
+    }
+    const spec = { ...old.spec, ports: [...ports, { port: 69, protocol: "UDP" }] };
+    expect(outcomes({ ...old, spec })).to.deep.equal(["PortReserved"]);
+  });
 
   it("gives a free port to the older Service, but does not take it from the younger", () => {
     const ports = tcp(8080);

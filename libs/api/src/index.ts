@@ -43,3 +43,5 @@ export * from "./backup/index.ts";
 export * from "./monitoring.ts";
 export * from "./deprecated.ts";
 export { KUBELET_KUBECONFIGS } from "./kubelet.ts";
+export { portsWhere } from "./ports.ts";
+export { USER_DISABLED_ANNOTATION } from "./users/kubeconfig.ts";

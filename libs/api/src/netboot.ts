@@ -1,13 +1,14 @@
 /** Network boot: the names that the command line, its units and bootstrap share. */
 import { z } from "zod";
+import { NODE_PORTS } from "./ports.ts";
 
 export const NETBOOT_UNIT = "cluster-os-netboot.service";
 export const NETBOOT_STORE_UNIT = "cluster-os-netboot-store.service";
 
 /** Below 1024, so that no user can take it. */
-export const NETBOOT_HTTP_PORT = 296;
+export const NETBOOT_HTTP_PORT: number = Number.parseInt(NODE_PORTS.netboot.ports[0]);
 /** HTTP, DHCP, TFTP and PXE. */
-export const NETBOOT_PORTS: readonly string[] = [`${NETBOOT_HTTP_PORT}/tcp`, "67/udp", "69/udp", "4011/udp"];
+export const NETBOOT_PORTS: readonly string[] = NODE_PORTS.netboot.ports;
 
 /** systemd removes it when the unit ends. */
 export const NETBOOT_RUN_DIRECTORY = "/run/cluster-os-netboot";

@@ -1,7 +1,9 @@
 import {
   assignedPorts,
   formatServicePort,
+  heldPorts,
   MAX_OPEN_PORTS,
+  NETBOOT_PORTS,
   NODE_LAN_ANNOTATION,
   NodeLan,
   RESERVED_PORTS,
@@ -84,7 +86,17 @@ function resultOf(service: Service, addresses: readonly string[]): ConditionResu
   if (addresses.length > 0)
     return { status: "True", reason: "Assigned", message: `Open on the LAN: ${portsOf(service).join(", ")}` };
   const needed = service.spec.externalTrafficPolicy === "Local" ? " and a ready pod of this Service" : "";
-  return rejected("NoAddress", `Waiting for a Ready node with an IPv4 address on the LAN${needed}.`);
+  const kept = keptPorts(service)
+    .map((port) => ` It keeps port ${port}.`)
+    .join("");
+  return rejected("NoAddress", `Waiting for a Ready node with an IPv4 address on the LAN${needed}.${kept}`);
+}
+
+/** 0.2.0 did not reserve the ports of network boot, and a Service that got one keeps it. */
+function keptPorts(service: Service): readonly string[] {
+  return heldPorts(service.status).filter(
+    (port) => NETBOOT_PORTS.includes(port) && portsOf(service).includes(port),
+  );
 }
 
 function rejectionOf(
@@ -97,7 +109,7 @@ function rejectionOf(
     if (port.protocol === "SCTP")
       return rejected("UnsupportedProtocol", `Port ${text} cannot be opened. Use TCP or UDP.`);
     const use = [...reserved].find(([range]) => contains(range, port))?.[1];
-    if (use !== undefined)
+    if (use !== undefined && !keptPorts(service).includes(text))
       return rejected(
         "PortReserved",
         `Port ${text} is reserved for ${use}. Use another port, such as 8080, with the same targetPort.`,

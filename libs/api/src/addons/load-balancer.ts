@@ -2,9 +2,8 @@ import { isOpenPort } from "@cluster-os/config";
 import { z } from "zod";
 import { admissionPolicy } from "../objects/admission-policy.ts";
 import type { PlainObject } from "../objects/kubernetes-object.ts";
+import { NODE_PORTS, portsWhere } from "../ports.ts";
 import { findCondition, type Condition } from "../resources/condition.ts";
-import { MPI_PORTS } from "../slurm/schema/node-checks.ts";
-import { API_LAN_PORT } from "../users/api-access.ts";
 
 /** On each Node: its {@link NodeLan} as JSON. The node's bootstrap writes it. */
 export const NODE_LAN_ANNOTATION = "cluster-os.dev/lan";
@@ -17,19 +16,12 @@ export const NodeLan = z.object({
 export type NodeLan = z.infer<typeof NodeLan>;
 
 /** Ports that no Service gets, each with its use. Nodes add the ports that they are configured with. */
-export const RESERVED_PORTS: Readonly<Record<string, string>> = {
-  "22/tcp": "SSH",
-  "68/udp": "DHCP",
-  "5353/udp": "mDNS",
-  "8686/tcp": "gossip",
-  "8686/udp": "gossip",
-  "51820/udp": "WireGuard",
-  [`${API_LAN_PORT}/tcp`]: "the Kubernetes API",
-  [`${MPI_PORTS.first}-${MPI_PORTS.last}/tcp`]: "MPI",
-};
+export const RESERVED_PORTS: Readonly<Record<string, string>> = portsWhere(
+  (entry) => entry.isOnLan === true && entry !== NODE_PORTS.hub,
+);
 
 /** Reserved once any node has the package cluster-os-jupyter. */
-export const HUB_PORTS = { "80/tcp": "JupyterHub", "443/tcp": "JupyterHub" } as const;
+export const HUB_PORTS: Readonly<Record<string, string>> = portsWhere((entry) => entry === NODE_PORTS.hub);
 
 /** On the Services that clusternode-operator handles. */
 export const PORTS_ASSIGNED_CONDITION = "LanPortsAssigned";

@@ -1,5 +1,6 @@
 /** The front door: haproxy on every node with the package cluster-os-jupyter, its certificates, and its mDNS name. */
 import { z } from "zod";
+import { NODE_PORTS } from "../ports.ts";
 import type { AgentRules } from "../features/feature.ts";
 import { SETUP_CODE_SECRET } from "./accounts.ts";
 
@@ -90,7 +91,7 @@ export type FrontDoorSpec = z.output<typeof FrontDoorSpec>;
 /** What this node's haproxy runs with. bootstrap opens the ports in the firewall. */
 export const RunningFrontDoor = z.object({
   digest: z.string(),
-  ports: z.array(z.enum(["443/tcp", "80/tcp", "5353/udp"])),
+  ports: z.array(z.enum([...NODE_PORTS.hub.ports, ...NODE_PORTS.mdns.ports])),
 });
 export type RunningFrontDoor = z.output<typeof RunningFrontDoor>;
 

@@ -41,3 +41,6 @@ export function userServiceAccount(user: ClusterUserObject): PlainObject {
     },
   };
 }
+
+/** "true" on the namespace of a disabled or removed user. workspace-operator writes it. */
+export const USER_DISABLED_ANNOTATION = "cluster-os.dev/user-disabled";
