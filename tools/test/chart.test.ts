@@ -395,6 +395,7 @@ describe("the Helm chart cluster-os", function () {
       "cluster-os-workspace-operator",
       "cluster-os-user-services",
       "cluster-os-user-pods",
+      "cluster-os-user-jobs",
       "cluster-os-user-access",
       "cluster-os-user-limits",
       "cluster-os-storage-recovery",

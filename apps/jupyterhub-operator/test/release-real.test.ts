@@ -259,7 +259,14 @@ describe("the release, with helm and a real API server", function () {
       };
       const own = { runAsUser: 10_000, runAsGroup: 10_000, seccompProfile: { type: "RuntimeDefault" } };
       const withGroups = (...supplementalGroups: number[]) =>
-        create(notebookPod(10_000, { securityContext: { ...own, supplementalGroups } }));
+        create(
+          notebookPod(
+            10_000,
+            { securityContext: { ...own, supplementalGroups } },
+            {},
+            supplementalGroups.map((gid) => `g${gid}:x:${gid}:ada\n`).join(""),
+          ),
+        );
       requireKubectlSuccess(
         await api.kubectl(["create", "-f", "-"], { input: clusterUserObject("emmy", {}) }),
       );
@@ -272,9 +279,12 @@ describe("the release, with helm and a real API server", function () {
       await until("the removal", async () => (await withGroups(20_000)).stderr.includes("only the groups"));
     });
 
-    const volume = (source: object) => notebookPod(10_000, { volumes: [{ name: "x", ...source }] });
+    const volume = (source: object) => notebookPod(10_000, { volumes: [{ name: "account", ...source }] });
     for (const [what, pod, message] of [
       ["have an unknown UID", notebookPod(10_001), "UID of an enabled ClusterUser"],
+      ["have a read-only root", notebookPod(10_000, {}, { readOnlyRootFilesystem: true }), "read-only root"],
+      ["list another group", notebookPod(10_000, {}, {}, "10000:x:3000:\n"), "the hub's /etc/group"],
+      ["take their groups from another volume", volume({ emptyDir: {} }), "the hub's /etc/group"],
       ["run as root", notebookPod(0), "UID"],
       ["mount another host path", volume({ hostPath: { path: "/etc" } }), "may mount only"],
       ["mount a Secret", volume({ secret: { secretName: "hub" } }), "may mount only"],

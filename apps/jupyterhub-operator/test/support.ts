@@ -8,13 +8,20 @@ export const IMAGES = {
 };
 
 /** A pod of the shape that the hub's KubeSpawner creates. */
-export function notebookPod(uid: number, spec: object = {}, containerSecurity: object = {}): object {
+export function notebookPod(
+  uid: number,
+  spec: object = {},
+  containerSecurity: object = {},
+  groups = "",
+): object {
+  const files = ["passwd", "group"];
+  const annotations = { "cluster-os.dev/group": `root:x:0:\nnogroup:x:65534:\nada:x:${uid}:\n${groups}` };
   const user = { runAsUser: uid, runAsGroup: uid, runAsNonRoot: true };
   const restrictions = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
   return {
     apiVersion: "v1",
     kind: "Pod",
-    metadata: { name: "jupyter-ada", namespace: "jupyterhub" },
+    metadata: { name: "jupyter-ada", namespace: "jupyterhub", annotations },
     spec: {
       automountServiceAccountToken: false,
       securityContext: { ...user, seccompProfile: { type: "RuntimeDefault" } },
@@ -25,6 +32,7 @@ export function notebookPod(uid: number, spec: object = {}, containerSecurity: o
           image: IMAGES.notebookImage,
           env: [{ name: "USER", value: "ada" }],
           lifecycle: {},
+          volumeMounts: files.map((file) => ({ name: "account", mountPath: `/etc/${file}`, subPath: file })),
           ports: [{ containerPort: 8888 }],
           securityContext: { ...user, ...restrictions, ...containerSecurity },
         },
@@ -32,7 +40,15 @@ export function notebookPod(uid: number, spec: object = {}, containerSecurity: o
       volumes: [
         { name: "home", hostPath: { path: "/home", type: "Directory" } },
         { name: "shm", emptyDir: { medium: "Memory" } },
-        { name: "etc", downwardAPI: { items: [{ path: "name", fieldRef: { fieldPath: "metadata.name" } }] } },
+        {
+          name: "account",
+          downwardAPI: {
+            items: files.map((path) => ({
+              path,
+              fieldRef: { fieldPath: `metadata.annotations['cluster-os.dev/${path}']` },
+            })),
+          },
+        },
       ],
       ...spec,
     },

@@ -383,6 +383,17 @@ describe("users' access to Kubernetes, on a real API server", function () {
     expect(metadata).not.to.have.property("deletionTimestamp");
   });
 
+  it("admits no Job, as of a CronJob, while the namespace's user is disabled or removed", async () => {
+    const create = (name: string) =>
+      api.kubectl(["create", "job", "a", "--image=a", "--dry-run=server", "-n", `user-${name}`]);
+    for (const name of ["grace", "alan"])
+      await until(`the lock of ${name}`, async () =>
+        (await create(name)).stderr.includes("no new Job starts"),
+      );
+    await change("grace", { disabled: false });
+    await until("the end of the lock", async () => (await create("grace")).stdout.includes("created"));
+  });
+
   it("limits the operator to users' objects", async () => {
     const labels = { [USER_ACCESS_LABEL]: "x" };
     expect(await outcome(operator, namespace("user-x"))).to.contain("only the access of users");

@@ -30,15 +30,23 @@ containerd --config containerd.toml >containerd.log 2>&1 &
 until ctr version >/dev/null 2>&1; do kill -0 $! && sleep 0.1; done
 trap 'for task in $(ctr tasks list --quiet); do ctr tasks delete --force "$task" 2>/dev/null; done' EXIT
 
+pod=/tmp/kubelet/pods/1
+mkdir -p "$pod/volumes/kubernetes.io~downward-api/account" "$pod/volume-subpaths/account/notebook"
+printf 'root:x:0:\nnogroup:x:65534:\nada:x:1500:\nlab:x:20000:ada\n' |
+  tee "$pod/volumes/kubernetes.io~downward-api/account/group" >"$pod/volume-subpaths/account/notebook/5"
+
+# start NAME GIDS [NAMESPACE [WHERE THE POD'S GROUP FILE IS MOUNTED]]
 start() {
   cat >spec.json <<JSON
 {
   "ociVersion": "1.1.0",
+  "annotations": { "io.kubernetes.cri.sandbox-namespace": "${3:-default}" },
   "root": { "path": "/tmp/rootfs" },
   "process": { "user": { "uid": 1500, "gid": 1500, "additionalGids": [$2] }, "args": ["/usr/bin/sleep", "300"], "cwd": "/" },
   "mounts": [
     { "destination": "/proc", "type": "proc", "source": "proc" },
     { "destination": "/dev", "type": "tmpfs", "source": "tmpfs" },
+    { "destination": "${4:-/unused}", "type": "bind", "source": "$pod/volume-subpaths/account/notebook/5", "options": ["bind", "ro"] },
     { "destination": "/usr", "type": "bind", "source": "/usr", "options": ["bind", "ro"] }
   ],
   "linux": {
@@ -51,7 +59,10 @@ JSON
 }
 # Prints the groups of the container's first process, and of a new one.
 report() {
-  found=$(ctr tasks exec --exec-id report "$1" /usr/bin/grep -h ^Groups: /proc/1/status /proc/self/status </dev/null)
+  # ctr can lose the output of a short process.
+  install --mode=666 /dev/null rootfs/found
+  ctr tasks exec --exec-id report "$1" /usr/bin/sh -c '/usr/bin/grep -h ^Groups: /proc/1/status /proc/self/status >/found' </dev/null
+  found=$(cat rootfs/found)
   # shellcheck disable=SC2086
   echo "$1" $found
 }
@@ -64,6 +75,9 @@ start marked "1500, 3000, $marker"
 report marked
 start other "3000, 1$marker"
 report other
+start notebook "1500, 3000, 20000" jupyterhub /etc/group
+report notebook
+if start renamed 1500 jupyterhub 2>/dev/null; then report renamed; else echo "renamed did not start"; fi
 rm -r /opt/containerd
-for task in early marked other; do ctr tasks delete --force "$task" 2>/dev/null; done
+for task in early marked other notebook; do ctr tasks delete --force "$task" 2>/dev/null; done
 echo "tasks: $(ctr tasks list --quiet | wc -l)"

@@ -30,7 +30,7 @@ describe("the runc wrapper", function () {
   before(async () => {
     directory = await mkdtemp(join(tmpdir(), "runc-wrapper-"));
     const script = await readFile(WRAPPER, "utf8");
-    await writeFile(join(directory, "wrapper"), script.replace("exec runc", "exec echo"));
+    await writeFile(join(directory, "wrapper"), script.replaceAll("exec runc", "exec echo"));
   });
   after(() => rm(directory, { recursive: true }));
 
@@ -76,6 +76,8 @@ describe("the runc wrapper", function () {
       `early Groups: 4000 ${NO_GROUPS_GID} Groups:`,
       "marked Groups: Groups:",
       `other Groups: 3000 1${NO_GROUPS_GID} Groups: 3000 1${NO_GROUPS_GID}`,
+      "notebook Groups: 1500 20000 Groups: 1500 20000",
+      "renamed did not start",
       "tasks: 0",
     ]);
   });

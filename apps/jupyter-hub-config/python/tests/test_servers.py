@@ -166,7 +166,13 @@ def test_a_pod_has_the_users_uid_and_no_privileges(hub):
     assert paths == {"/home": "Directory", "/shared": "Directory", str(hub.environments): "DirectoryOrCreate"}
     [mount] = [one for one in container["volumeMounts"] if one["name"] == "environments"]
     assert (mount["readOnly"], mount["mountPropagation"]) == (True, "HostToContainer")
-    assert [len(one["downwardAPI"]["items"]) for one in spec["volumes"] if "downwardAPI" in one] == [2]
+    # The admission policy and the runc wrapper rely on this volume.
+    [account] = [one for one in spec["volumes"] if one["name"] == "account"]
+    assert [(item["path"], item["fieldRef"]["fieldPath"]) for item in account["downwardAPI"]["items"]] == [
+        (file, f"metadata.annotations['cluster-os.dev/{file}']") for file in ("passwd", "group")
+    ]
+    [mount] = [one for one in container["volumeMounts"] if one["mountPath"] == "/etc/group"]
+    assert (mount["name"], mount["subPath"]) == ("account", "group")
     assert (spec["restartPolicy"], spec["enableServiceLinks"]) == ("Never", False)
     assert container["resources"]["limits"]["nvidia.com/gpu"] == "1"
     assert container["args"] == ["jupyterhub-singleuser"]

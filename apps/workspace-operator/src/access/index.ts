@@ -1,8 +1,13 @@
-import { USER_ACCESS_LABEL, USER_IDENTITIES_NAMESPACE, USER_UID_ANNOTATION } from "@cluster-os/api";
+import {
+  USER_ACCESS_LABEL,
+  USER_DISABLED_ANNOTATION,
+  USER_IDENTITIES_NAMESPACE,
+  USER_UID_ANNOTATION,
+} from "@cluster-os/api";
 import { feed, resourceOf, RESOURCES, when, type KubeClient } from "@cluster-os/kube";
 import { again } from "@cluster-os/reconcile";
 import type { WorkspaceContext } from "../context.ts";
-import { planAccess, type AccessPlan } from "./plan.ts";
+import { planAccess, planLocks, type AccessObserved } from "./plan.ts";
 
 const RESYNC_MS = 300_000;
 
@@ -16,13 +21,13 @@ export function addAccessController(context: WorkspaceContext): void {
     watch(resource, { selection }),
   );
   const controller = addController("user-access", async (_, signal) => {
-    const plan = planAccess({
+    const observed = {
       users: clusterUsers.store.list(),
       serviceAccounts: accounts.store.list(),
       namespaces: namespaces.store.list(),
       bindings: bindings.flatMap(({ store }) => store.list()),
-    });
-    await execute(client, plan, signal);
+    };
+    await execute(client, observed, signal);
     return again(RESYNC_MS);
   });
   const map = (): readonly string[] => ["access"];
@@ -31,11 +36,12 @@ export function addAccessController(context: WorkspaceContext): void {
 }
 
 /** One user's failure does not hold up another's revocation. */
-async function execute(
-  client: KubeClient,
-  { remove, create, annotate }: AccessPlan,
-  signal: AbortSignal,
-): Promise<void> {
+async function execute(client: KubeClient, observed: AccessObserved, signal: AbortSignal): Promise<void> {
+  const { remove, create, annotate } = planAccess(observed);
+  const setAnnotation = (name: string, key: string, value: string | null): Promise<unknown> =>
+    client
+      .patch(RESOURCES.namespace, { name }, { metadata: { annotations: { [key]: value } } }, { signal })
+      .catch(when((error) => error.isNotFound, undefined));
   const calls = [
     ...remove.map((object) =>
       client
@@ -50,15 +56,9 @@ async function execute(
         .create(resourceOf(object), object, { signal })
         .catch(when((error) => error.isConflict, undefined)),
     ),
-    ...annotate.map(({ name, uid }) =>
-      client
-        .patch(
-          RESOURCES.namespace,
-          { name },
-          { metadata: { annotations: { [USER_UID_ANNOTATION]: uid } } },
-          { signal },
-        )
-        .catch(when((error) => error.isNotFound, undefined)),
+    ...annotate.map(({ name, uid }) => setAnnotation(name, USER_UID_ANNOTATION, uid)),
+    ...planLocks(observed).map(({ name, isLocked }) =>
+      setAnnotation(name, USER_DISABLED_ANNOTATION, isLocked ? "true" : null),
     ),
   ];
   await Promise.allSettled(calls);

@@ -4,6 +4,7 @@ import {
   MANAGED_BY,
   POD_SECURITY_LABEL,
   USER_ACCESS_LABEL,
+  USER_DISABLED_ANNOTATION,
   USER_IDENTITIES_NAMESPACE,
   USER_UID_ANNOTATION,
   userNameOf,
@@ -46,6 +47,20 @@ export function planAccess({ users, serviceAccounts, namespaces, bindings }: Acc
     create: without(desired, bindings),
     annotate: missingUids(users, namespaces),
   };
+}
+
+/** The namespaces whose lock must change. Without it, a disabled user's CronJobs would keep starting Jobs. */
+export function planLocks({
+  users,
+  namespaces,
+}: AccessObserved): readonly { readonly name: string; readonly isLocked: boolean }[] {
+  const enabled = new Set(
+    users.filter(isEnabledUser).map((user) => userServiceAccountName(userNameOf(user))),
+  );
+  return namespaces.flatMap(({ metadata: { name, labels, annotations } }) => {
+    const isLocked = !enabled.has(labels?.[USER_ACCESS_LABEL] ?? "");
+    return isLocked === (annotations?.[USER_DISABLED_ANNOTATION] === "true") ? [] : [{ name, isLocked }];
+  });
 }
 
 /** Includes users without a kubeconfig, because their Deployments still create pods. */

@@ -18,6 +18,9 @@ const TREE = "/usr/lib/cluster-os/jupyter";
 const HOST_PATHS = ["/home", "/shared", "/opt/cluster-os", TREE];
 
 const UID = "object.spec.?securityContext.?runAsUser.orValue(0)";
+const GROUP_FILE = 'object.metadata.?annotations[?"cluster-os.dev/group"].orValue("")';
+const GROUP_FILE_START = "root:x:0:\nnogroup:x:65534:\n";
+const OWN_GIDS = `([${UID}] + object.spec.?securityContext.?supplementalGroups.orValue([]))`;
 const everyContainer = (...conditions: readonly string[]): string =>
   `object.spec.containers.all(c, ${conditions.join(" && ")})`;
 const absent = (subject: string, ...fields: readonly string[]): string =>
@@ -114,6 +117,23 @@ const POD_VALIDATIONS = [
   {
     expression: `object.spec.?volumes.orValue([]).all(v, has(v.emptyDir) || has(v.downwardAPI) || v.?hostPath.?path.orValue("") in ${JSON.stringify(HOST_PATHS)})`,
     message: `a notebook pod may mount only emptyDir, downwardAPI and the host paths ${HOST_PATHS.join(", ")}`,
+  },
+  {
+    // runc would clear the flag nodev of the image's mount.
+    expression: everyContainer("!c.?securityContext.?readOnlyRootFilesystem.orValue(false)"),
+    message: "a notebook pod must not have a read-only root",
+  },
+  {
+    // The wrapper /opt/containerd/bin/runc recognizes a notebook by this mount, and allows it only the file's groups.
+    expression: [
+      everyContainer(
+        'c.?volumeMounts.orValue([]).exists(m, m.name == "account" && m.mountPath == "/etc/group" && m.?subPath.orValue("") == "group")',
+      ),
+      `object.spec.?volumes.orValue([]).exists(v, v.name == "account" && v.?downwardAPI.?items.orValue([]).map(item, item.path + " " + item.?fieldRef.?fieldPath.orValue("")) == ${JSON.stringify(["passwd", "group"].map((file) => `${file} metadata.annotations['cluster-os.dev/${file}']`))})`,
+      `${GROUP_FILE}.startsWith(${JSON.stringify(GROUP_FILE_START)})`,
+      `${GROUP_FILE}.substring(${GROUP_FILE_START.length}).split("\\n").all(line, line == "" || (line.matches("^[^:]+:x:[0-9]+:[^:]*$") && line.split(":")[2] in ${OWN_GIDS}.map(gid, string(gid))))`,
+    ].join(" && "),
+    message: "a notebook pod must mount the hub's /etc/group, with only the pod's own groups",
   },
 ];
 

@@ -4,6 +4,7 @@ import { WORKSPACE_OPERATOR_USER } from "../objects/names.ts";
 import {
   POD_SECURITY_LABEL,
   USER_ACCESS_LABEL,
+  USER_DISABLED_ANNOTATION,
   USER_IDENTITIES_NAMESPACE,
   USER_NAMESPACE_PREFIX,
   USER_UID_ANNOTATION,
@@ -24,7 +25,7 @@ const VOLUME_TYPES = [
 const TARGET = "(object == null ? oldObject : object)";
 /** CEL: the annotations of `from`, except the operator's own, are the same in `to`. */
 const keepsAnnotations = (from: string, to: string): string =>
-  `${from}.metadata.?annotations.orValue({}).all(key, key in ["${USER_UID_ANNOTATION}", "${USER_LIMITS_ANNOTATION}"] || ${to}.metadata.?annotations[?key] == ${from}.metadata.?annotations[?key])`;
+  `${from}.metadata.?annotations.orValue({}).all(key, key in ["${USER_UID_ANNOTATION}", "${USER_DISABLED_ANNOTATION}", "${USER_LIMITS_ANNOTATION}"] || ${to}.metadata.?annotations[?key] == ${from}.metadata.?annotations[?key])`;
 
 /** These apply to every requester, because controllers create pods on a user's behalf. */
 const IN_USER_NAMESPACES = { matchCondition: "true", namespaceLabel: USER_ACCESS_LABEL };
@@ -61,6 +62,18 @@ export const USER_POLICIES: readonly PlainObject[] = [
     ],
   }),
   ...admissionPolicy({
+    ...IN_USER_NAMESPACES,
+    name: "cluster-os-user-jobs",
+    rules: [{ apiGroups: ["batch"], resources: ["jobs"], operations: ["CREATE"] }],
+    validations: [
+      {
+        expression: `namespaceObject.metadata.?annotations[?"${USER_DISABLED_ANNOTATION}"].orValue("") != "true"`,
+        message:
+          "the user of this namespace is disabled or removed, so no new Job starts; enable the user, or use another namespace",
+      },
+    ],
+  }),
+  ...admissionPolicy({
     name: "cluster-os-user-access",
     matchCondition: `request.userInfo.username == "${WORKSPACE_OPERATOR_USER}"`,
     rules: [
@@ -89,7 +102,8 @@ export const USER_POLICIES: readonly PlainObject[] = [
           keepsAnnotations("object", "oldObject"),
           keepsAnnotations("oldObject", "object"),
         ].join(" && ")})`,
-        message: "workspace-operator changes only the UID and the default limits of a user's namespace",
+        message:
+          "workspace-operator changes only the UID, the lock and the default limits of a user's namespace",
       },
       {
         expression: `object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "${USER_IDENTITIES_NAMESPACE}")`,

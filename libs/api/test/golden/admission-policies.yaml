@@ -312,6 +312,14 @@ spec:
       message: port 16443/tcp is reserved for the Kubernetes API; choose another port
     - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 61000 && p.port <= 61999) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 61000 && p.port <= 61999)'
       message: port 61000-61999/tcp is reserved for MPI; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 296 && p.port <= 296) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 296 && p.port <= 296)'
+      message: port 296/tcp is reserved for network boot; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 67 && p.port <= 67) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 67 && p.port <= 67)'
+      message: port 67/udp is reserved for network boot; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 69 && p.port <= 69) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 69 && p.port <= 69)'
+      message: port 69/udp is reserved for network boot; choose another port
+    - expression: '!object.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 4011 && p.port <= 4011) || oldObject.spec.ports.exists(p, p.protocol == "UDP" && p.port >= 4011 && p.port <= 4011)'
+      message: port 4011/udp is reserved for network boot; choose another port
     - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 80 && p.port <= 80) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 80 && p.port <= 80)'
       message: port 80/tcp is reserved for JupyterHub; choose another port, or recreate the Service if no node has JupyterHub
     - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 443 && p.port <= 443) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 443 && p.port <= 443)'
@@ -616,6 +624,46 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: cluster-os-user-jobs
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/user
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - batch
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+        resources:
+          - jobs
+  matchConditions:
+    - name: who
+      expression: "true"
+  validations:
+    - expression: namespaceObject.metadata.?annotations[?"cluster-os.dev/user-disabled"].orValue("") != "true"
+      message: the user of this namespace is disabled or removed, so no new Job starts; enable the user, or use another namespace
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-jobs
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-jobs
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: cluster-os-user-access
   labels:
     app.kubernetes.io/managed-by: cluster-os
@@ -659,8 +707,8 @@ spec:
       message: workspace-operator manages only the access of users
     - expression: request.resource.resource != "namespaces" || request.operation == "UPDATE" || (request.name.startsWith("user-") && object.metadata.labels["pod-security.kubernetes.io/enforce"] == "baseline")
       message: workspace-operator creates only users' namespaces, at the baseline level
-    - expression: request.operation != "UPDATE" || (object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?annotations.orValue({}).all(key, key in ["cluster-os.dev/uid", "cluster-os.dev/default-limits"] || oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]) && oldObject.metadata.?annotations.orValue({}).all(key, key in ["cluster-os.dev/uid", "cluster-os.dev/default-limits"] || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key]))
-      message: workspace-operator changes only the UID and the default limits of a user's namespace
+    - expression: request.operation != "UPDATE" || (object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?annotations.orValue({}).all(key, key in ["cluster-os.dev/uid", "cluster-os.dev/user-disabled", "cluster-os.dev/default-limits"] || oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]) && oldObject.metadata.?annotations.orValue({}).all(key, key in ["cluster-os.dev/uid", "cluster-os.dev/user-disabled", "cluster-os.dev/default-limits"] || object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key]))
+      message: workspace-operator changes only the UID, the lock and the default limits of a user's namespace
     - expression: object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "cluster-os-users")
       message: workspace-operator grants roles only to users
 ---
@@ -790,6 +838,10 @@ spec:
       message: a notebook pod must not get a service account token, Secrets or ConfigMaps
     - expression: object.spec.?volumes.orValue([]).all(v, has(v.emptyDir) || has(v.downwardAPI) || v.?hostPath.?path.orValue("") in ["/home","/shared","/opt/cluster-os","/usr/lib/cluster-os/jupyter"])
       message: a notebook pod may mount only emptyDir, downwardAPI and the host paths /home, /shared, /opt/cluster-os, /usr/lib/cluster-os/jupyter
+    - expression: object.spec.containers.all(c, !c.?securityContext.?readOnlyRootFilesystem.orValue(false))
+      message: a notebook pod must not have a read-only root
+    - expression: object.spec.containers.all(c, c.?volumeMounts.orValue([]).exists(m, m.name == "account" && m.mountPath == "/etc/group" && m.?subPath.orValue("") == "group")) && object.spec.?volumes.orValue([]).exists(v, v.name == "account" && v.?downwardAPI.?items.orValue([]).map(item, item.path + " " + item.?fieldRef.?fieldPath.orValue("")) == ["passwd metadata.annotations['cluster-os.dev/passwd']","group metadata.annotations['cluster-os.dev/group']"]) && object.metadata.?annotations[?"cluster-os.dev/group"].orValue("").startsWith("root:x:0:\nnogroup:x:65534:\n") && object.metadata.?annotations[?"cluster-os.dev/group"].orValue("").substring(27).split("\n").all(line, line == "" || (line.matches("^[^:]+:x:[0-9]+:[^:]*$") && line.split(":")[2] in ([object.spec.?securityContext.?runAsUser.orValue(0)] + object.spec.?securityContext.?supplementalGroups.orValue([])).map(gid, string(gid))))
+      message: a notebook pod must mount the hub's /etc/group, with only the pod's own groups
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
