@@ -72,6 +72,27 @@ export function describeRest(lab: Lab, other: () => Machine): void {
     await must(["kubectl", "delete", "slurmtoken", "root"]);
   });
 
+  it("the REST API: a user's token does not act as another user", async () => {
+    const job = {
+      name: "other-user",
+      script: "#!/bin/sh\ntrue",
+      current_working_directory: "/tmp",
+      environment: ["PATH=/usr/bin"],
+    };
+    const { status } = await request(other(), "/job/submit", token.jwt, job, "root");
+    expect(status, "a response").not.to.equal(0);
+    expect(
+      await onMachine(
+        other().number,
+        "squeue",
+        "--noheader",
+        "--states=all",
+        "--name=other-user",
+        "--user=root",
+      ),
+    ).to.equal("");
+  });
+
   it("the REST API listens on the mesh only", async () => {
     const controller = await machineOf(lab, (await slurmCluster()).status?.activeController?.node ?? "");
     const { address = "" } = (await slurmCluster()).status?.activeController ?? {};
@@ -151,14 +172,20 @@ export async function isRestAvailable(machine: Machine): Promise<boolean> {
 }
 
 /** Sends a request from a machine. With `job`, it is a POST that submits the job. */
-async function request(machine: Machine, path: string, jwt?: string, job?: object): Promise<RestResponse> {
+async function request(
+  machine: Machine,
+  path: string,
+  jwt?: string,
+  job?: object,
+  user: string = USER,
+): Promise<RestResponse> {
   const post = job === undefined ? {} : { method: "POST", body: JSON.stringify({ job }) };
-  const input = JSON.stringify({ url: `${HOST_URL}${API}${path}`, headers: headersOf(jwt), ...post });
+  const input = JSON.stringify({ url: `${HOST_URL}${API}${path}`, headers: headersOf(jwt, user), ...post });
   return JSON.parse(await machine.run([NODE, "-e", CLIENT], { stdin: Buffer.from(input) })) as RestResponse;
 }
 
-function headersOf(jwt: string | undefined): Readonly<Record<string, string>> {
-  return jwt === undefined ? {} : { "x-slurm-user-name": USER, "x-slurm-user-token": jwt };
+function headersOf(jwt: string | undefined, user: string = USER): Readonly<Record<string, string>> {
+  return jwt === undefined ? {} : { "x-slurm-user-name": user, "x-slurm-user-token": jwt };
 }
 
 async function patch(change: object): Promise<void> {
