@@ -1,3 +1,3 @@
 /** The fencer's client: extends the program's deadline, stops the program and reads its status. */
-export * from "./client.ts";
-export * from "./status.ts";
+export { bootTimeMs, FENCER_TIMEOUT_MS, FencerClient, FencerError } from "./client.ts";
+export { FencerStatus } from "./status.ts";

@@ -10,8 +10,21 @@ export { FORMATION_BYTE } from "./records/frame.ts";
 export { joinKeyId } from "./admission/join-key.ts";
 export { AUDIT_HEAD_KEY } from "./records/ledger.ts";
 export type { OtherCluster, OwnClusterReport } from "./merge/report-exchange.ts";
-export * from "./merge/merge-passes.ts";
-export * from "./merge/plan.ts";
+export {
+  isFrozenBy,
+  mergeDecisionOf,
+  MergePasses,
+  ownClusterReport,
+  type MergePass,
+  type StoredMergeState,
+} from "./merge/merge-passes.ts";
+export {
+  compareClusterReports,
+  mergeBlocker,
+  planMerge,
+  type MergeObserved,
+  type MergeStep,
+} from "./merge/plan.ts";
 export { NodeProtocol } from "./node-protocol/node-protocol.ts";
 export type {
   JoinStage,

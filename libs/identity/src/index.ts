@@ -3,11 +3,35 @@
  * deterministic CBOR, and secrets are encrypted to one recipient. Nothing here interprets the records.
  */
 export { isAgreementKeyProven } from "./agreement-proof.ts";
-export * from "./codec.ts";
-export * from "./keys.ts";
-export * from "./node-id.ts";
-export * from "./pair-secret.ts";
-export * from "./record.ts";
-export * from "./seal.ts";
-export * from "./small-order.ts";
+export { CodecError, decodeCbor, encodeCbor, encodeCborArray } from "./codec.ts";
+export {
+  agree,
+  agreementKeyFromPrivate,
+  generateAgreementKey,
+  generateIdentity,
+  generateSigningKey,
+  identityFromSeed,
+  signBytes,
+  signingKeyFromSeed,
+  verifyBytes,
+  type AgreementKey,
+  type Identity,
+  type SigningKey,
+} from "./keys.ts";
+export { NodeId, nodeIdOf, nodeName, publicKeyOf } from "./node-id.ts";
+export { pairSecret } from "./pair-secret.ts";
+export { openRecord, RecordError, signRecord, type OpenRecord, type RecordType } from "./record.ts";
+export {
+  authenticate,
+  deriveKey,
+  isAuthentic,
+  openSealed,
+  openWithKey,
+  SealError,
+  sealTo,
+  sealWithKey,
+  toSecretKey,
+  type SecretKey,
+} from "./seal.ts";
+export { isSafePublicKey } from "./small-order.ts";
 export * from "./deprecated.ts";

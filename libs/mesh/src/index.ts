@@ -15,7 +15,14 @@ export {
   planOverlaps,
   podNetwork,
 } from "./address-plan.ts";
-export * from "./device.ts";
+export {
+  WireGuardError,
+  type DeviceChange,
+  type DeviceState,
+  type PeerChange,
+  type PeerState,
+  type WireGuardDevice,
+} from "./device.ts";
 export { parseEndpoint } from "./endpoint.ts";
 export {
   hostNetworks,

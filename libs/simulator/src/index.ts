@@ -3,7 +3,7 @@
  * reproduces a run.
  */
 export { simulate } from "./simulation.ts";
-export * from "./options.ts";
+export { SimulationError, type Outcome, type SimulationOptions, type Variation } from "./options.ts";
 export type { Focus } from "./faults.ts";
 export { simulateMerge, type MergeRunOptions, type MergeRunReport } from "./merge/run.ts";
 export { simulateRotation, type RotationOptions, type RotationOutcome } from "./rotation.ts";

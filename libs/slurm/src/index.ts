@@ -36,8 +36,57 @@ export { withMail } from "./mail.ts";
 export { ConfigurationError, hashOfFiles, renderConfig } from "./render.ts";
 export { unsavedNode, unsavedStart } from "./unsaved.ts";
 export { memoryPerCpu, shareOf, type Share } from "./share.ts";
-export * from "./pool/index.ts";
-export * from "./submissions/index.ts";
+export {
+  allocationCommands,
+  firstLendingState,
+  lendCommand,
+  LendingState,
+  LOAN_SCRIPT,
+  parseAllocation,
+  planBorrowing,
+  planLending,
+  poolStatusOf,
+  renderClaim,
+  withSubmission,
+  type BorrowObserved,
+  type BorrowPlan,
+  type BorrowTimers,
+  type Command,
+  type JobRequest,
+  type LendAction,
+  type LendObserved,
+  type LendPlan,
+  type LoanJob,
+  type LoanNotice,
+  type LoanRecord,
+  type NodeAllocation,
+  type PlaceholderWrite,
+  type PoolNode,
+  type PoolPod,
+  type WaitingPod,
+} from "./pool/index.ts";
+export {
+  confirmationOf,
+  fateOf,
+  isRetained,
+  JOB_STATE_HEADER_BYTES,
+  knownIn,
+  lostJobKey,
+  nextJobIdOf,
+  parseFinishedTasks,
+  parseReceipt,
+  parseSubmitTimes,
+  Receipt,
+  renderNotice,
+  retainJobs,
+  SUBMISSION_PATHS,
+  submissionModeOf,
+  SUBMIT_TIMES_ARGUMENTS,
+  withSubmissions,
+  type KnownJobs,
+  type Submission,
+  type SubmissionMode,
+} from "./submissions/index.ts";
 export { sharingOf } from "./sharing.ts";
 export { signerOf } from "./signer.ts";
 export { signToken, type TokenClaims } from "./token.ts";

@@ -1,15 +1,26 @@
 /** Shared basics: time, randomness, bytes, logging and backoff. Nothing here depends on nodes or clusters. */
-export * from "./backoff.ts";
-export * from "./byte-memo.ts";
-export * from "./bytes.ts";
-export * from "./clock.ts";
+export { backoffMs, type BackoffPolicy } from "./backoff.ts";
+export { ByteMemo } from "./byte-memo.ts";
+export {
+  compareBytes,
+  compareText,
+  concatBytes,
+  equalBytes,
+  fromBase64,
+  fromHex,
+  toBase32,
+  toBase64,
+  toHex,
+  utf8,
+} from "./bytes.ts";
+export type { Clock, Instant } from "./clock.ts";
 export { CommandError, UsageError } from "./command-error.ts";
-export * from "./format.ts";
-export * from "./invariant.ts";
+export { NewerFormatError, rejectNewerFormat } from "./format.ts";
+export { invariant, InvariantError } from "./invariant.ts";
 export { parseJson } from "./json.ts";
-export * from "./logger.ts";
-export * from "./plural.ts";
-export * from "./query-cache.ts";
-export * from "./rng.ts";
+export { CHANGE_FIELD, describeError, silentLogger, type LogFields, type Logger } from "./logger.ts";
+export { quantity } from "./plural.ts";
+export { QueryCache } from "./query-cache.ts";
+export { randomInteger, seededRng, shuffled, type Rng } from "./rng.ts";
 export { Timeouts } from "./timeouts.ts";
 export * from "./deprecated.ts";

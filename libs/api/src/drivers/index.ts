@@ -1,2 +1,7 @@
 /** The client for bootstrap's local API. */
-export * from "./local-api-client.ts";
+export {
+  LocalApiClient,
+  LocalApiError,
+  type LocalApiClientOptions,
+  type LocalApiFailure,
+} from "./local-api-client.ts";

@@ -1,3 +1,3 @@
 /** Drivers for the host: nftables, and discovery of SSH's ports. */
-export * from "./nftables.ts";
-export * from "./ssh.ts";
+export { FirewallError, Nftables, type FirewallDriver, type NftablesOptions } from "./nftables.ts";
+export { cachedSshFacts, readSshFacts } from "./ssh.ts";

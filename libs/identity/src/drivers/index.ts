@@ -1,2 +1,2 @@
-export * from "./key-files.ts";
-export * from "./next-key.ts";
+export { KeyFileError, loadOrCreateKeys, type NodeKeys } from "./key-files.ts";
+export { WireGuardKeyFiles, type AgedKey } from "./next-key.ts";

@@ -7,7 +7,13 @@ import type { Manager } from "./manager.ts";
 import { KubeMetrics } from "./metrics.ts";
 import { operatorSettings, operatorUsage, type OperatorSettings } from "./operator-settings.ts";
 
-export * from "./controller-context.ts";
+export {
+  createControllerContext,
+  type AddControllerOptions,
+  type ControllerContext,
+  type ControllerContextOptions,
+  type OperatorContext,
+} from "./controller-context.ts";
 
 export interface OperatorProgram {
   readonly name: string;

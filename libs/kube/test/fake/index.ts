@@ -1,5 +1,5 @@
 /** An in-memory API server with fault injection. */
-export * from "./faults.ts";
+export { NO_FAULTS, randomFaults, type Faults, type RequestFault, type WatchFault } from "./faults.ts";
 export { FakeApiServer } from "./server.ts";
 export { StatusError, World, type Entry } from "./world.ts";
 export * from "./deprecated.ts";

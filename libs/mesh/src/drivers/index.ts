@@ -1,7 +1,7 @@
 /** The parts of the mesh that access the host: WireGuard devices and network interfaces. */
-export * from "./host-networks.ts";
-export * from "./ip-link.ts";
-export * from "./link-scopes.ts";
-export * from "./userspace-wireguard.ts";
-export * from "./nudge.ts";
-export * from "./ping.ts";
+export { readGateways, readHostNetworks } from "./host-networks.ts";
+export { IpLink, LinkError, type IpLinkOptions, type LinkDriver } from "./ip-link.ts";
+export { isUnderlayInterface, readInsideInterfaces } from "./link-scopes.ts";
+export { UserspaceWireGuard, type UserspaceWireGuardOptions } from "./userspace-wireguard.ts";
+export { nudge } from "./nudge.ts";
+export { ping } from "./ping.ts";

@@ -1,3 +1,3 @@
 /** The code that uses timers. Pure cores do not import it. */
-export * from "./controller.ts";
-export * from "./loop.ts";
+export { Controller, type ControllerOptions } from "./controller.ts";
+export { Loop, repeat, RESYNC_MS, whenChanged, type LoopOptions, type LoopSpec } from "./loop.ts";

@@ -1,6 +1,16 @@
 /** Code with side effects: clocks, randomness, files, timers and logging. Pure cores do not import it. */
 export { readArguments } from "./arguments.ts";
-export * from "./files.ts";
+export {
+  ignoreMissing,
+  listDirectory,
+  pathExists,
+  readFileIfExists,
+  readJsonIfValid,
+  readTextIfExists,
+  writeFileAtomic,
+  writeFileIfChanged,
+  type WriteOptions,
+} from "./files.ts";
 export {
   descriptorPath,
   makeDirectoryWithoutLinks,
@@ -11,10 +21,10 @@ export {
 export { readPackageVersion } from "./package-version.ts";
 export { generateSharedTlsKey } from "./self-signed.ts";
 export { onShutdown } from "./shutdown.ts";
-export * from "./state-directory.ts";
-export * from "./system.ts";
-export * from "./wait.ts";
-export * from "./winston-logger.ts";
+export { checkStateDirectory } from "./state-directory.ts";
+export { systemClock, systemRng } from "./system.ts";
+export { delay, waitFor, type WaitOptions } from "./wait.ts";
+export { createLogger, type LoggerOptions } from "./winston-logger.ts";
 export {
   requestCertificate,
   type CertificateRequest,
