@@ -48,6 +48,7 @@ import {
 } from "./programs.ts";
 import type { RegisteredNodes } from "./registered.ts";
 import { REST_UNIT, restAddress } from "./rest.ts";
+import { emptyUpdate, selectorOf, type Query } from "./single-job.ts";
 
 export async function observeController(
   timeouts: Timeouts,
@@ -148,8 +149,10 @@ export async function manage(
   const slurmConf = desired.config.files["slurm.conf"] ?? "";
   const actions = recovery.plan({ desired: drains, nodes, queue, slurmConf, now: systemClock.now() });
   for (const action of actions) {
+    const args = await argumentsOf(action, query);
+    if (!args) continue;
     // SLURM rejects some, such as resuming a node with an invalid registration. That must not block the others.
-    const { failed, stderr } = await scontrol(argumentsOf(action), timeouts, signal);
+    const { failed, stderr } = await scontrol(args, timeouts, signal);
     if (failed) logger.warn("cannot update a SLURM node or job", { ...action, error: stderr });
     else logger.info("updated a SLURM node or job", { ...action });
   }
@@ -223,28 +226,29 @@ async function ensureNodesSaved(
 /** An update that changes nothing makes slurmctld save all its jobs. If the job has finished meanwhile, that has caused a save. */
 async function ensureStartsSaved(
   running: readonly RunningJob[],
-  query: (program: string, args: readonly string[]) => Promise<string>,
+  query: Query,
   timeouts: Timeouts,
   signal: AbortSignal,
 ): Promise<void> {
   const saved = await stat(join(SLURM_PATHS.state, "job_state")).catch(() => undefined);
   const job = saved && unsavedStart(running, saved.mtimeMs, systemClock.wallTime());
-  if (!job) return;
-  const name = await query("squeue", ["--noheader", "--format=%j", `--jobs=${job.id}`]).catch(
-    () => undefined,
-  );
-  if (name === undefined) return;
-  await scontrol(["update", `JobId=${job.id}`, `JobName=${name}`], timeouts, signal);
+  const update = job && (await emptyUpdate(job.id, query));
+  if (update) await scontrol(update, timeouts, signal);
 }
 
-function argumentsOf(action: DrainAction | DuplicateJobAction): readonly string[] {
+async function argumentsOf(
+  action: DrainAction | DuplicateJobAction,
+  query: Query,
+): Promise<readonly string[] | undefined> {
   switch (action.kind) {
     case "drain":
       return ["update", `NodeName=${action.node}`, "State=DRAIN", `Reason=${action.reason}`];
     case "resume":
       return ["update", `NodeName=${action.node}`, "State=RESUME"];
-    case "release":
-      return ["release", String(action.job)];
+    case "release": {
+      const job = await selectorOf(action.job, query);
+      return job === undefined ? undefined : ["release", job];
+    }
     default:
       return action satisfies never;
   }
