@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { expect } from "chai";
 import { execa } from "execa";
@@ -49,6 +49,14 @@ describe("env build: with the real builder", function () {
     file("linux-64/repodata.json", "{}");
     const again = await build("hello 1.*", `--lock ${file("lock.json", bundle.texts.lock)} -o json`);
     expect(JSON.parse(again.stdout)).to.include({ name: "tiny", digest: bundle.manifest.digest });
+  });
+
+  it("does not write through a link in place of its partial file", async () => {
+    symlinkSync(file("private", "secret"), file("out/tiny.bundle.part"));
+    const { exitCode, stderr } = await build("hello");
+    expect(exitCode, stderr).to.equal(0);
+    expect(readFileSync(file("private"), "utf8")).to.equal("secret");
+    expect(readdirSync(file("out"))).to.deep.equal(["tiny.bundle"]);
   });
 
   it("reports the solver's error or a bad destination, and writes nothing", async () => {

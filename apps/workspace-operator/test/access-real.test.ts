@@ -167,6 +167,7 @@ describe("users' access to Kubernetes, on a real API server", function () {
     "patch namespaces/user-ada -n user-ada",
     "patch services --subresource=status -n user-ada",
     "get secrets -n cluster-os",
+    "create pods -n default",
     `create serviceaccounts --subresource=token -n ${USER_IDENTITIES_NAMESPACE}`,
   ]) {
     it(`a user may not ${question}`, async () => {

@@ -106,6 +106,11 @@ describe("roster", () => {
       alice.identity,
     );
     expect(() => new Roster(genesis).learnAdmission(forged)).to.throw(RecordError);
+    const revocation = signRevocation(
+      { clusterId, nodeId: bob.identity.nodeId, revokedAt: 9, retiredJoinKeys: [] },
+      alice.identity,
+    );
+    expect(() => new Roster(genesis).learnRevocation(revocation)).to.throw(RecordError, "an unexpected key");
   });
 
   it("does not depend on the order or repetition of records", () => {
