@@ -14,7 +14,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "apps/storage-agent/src/{directories/run,drivers/probe,drivers/rados}.ts",
     "libs/backup/src/drivers/{restic,restore/workspace}.ts",
     "libs/kubernetes/src/drivers/host/linux-host.ts",
-    "libs/netboot/src/drivers/{files,server,store}.ts",
+    "libs/netboot/src/drivers/{files,lock,server}.ts",
   ],
   "needs a working directory, or the locale for file names": [
     "apps/environment-agent/src/drivers/processes.ts",

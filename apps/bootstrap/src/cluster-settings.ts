@@ -48,6 +48,11 @@ export class ClusterSettings {
     return this.#known ?? { ...NEW_CLUSTER_SETTINGS, ...this.#options.seed };
   }
 
+  /** Whether this node has never read a ClusterConfiguration. */
+  get isNew(): boolean {
+    return this.#known === undefined;
+  }
+
   /** Why the current ClusterConfiguration is invalid; undefined while it is valid. */
   get problem(): string | undefined {
     return this.#problem;

@@ -5,7 +5,7 @@ import { CLUSTER_CONFIGURATION_DEFAULTS, settingsOfFile } from "@cluster-os/api"
 import type { ClusterConfigFile } from "@cluster-os/config";
 import { DEFAULT_AUTOPILOT_POLICY, type AutopilotPlan } from "@cluster-os/election";
 import { generateIdentity } from "@cluster-os/identity";
-import { KubeClient } from "@cluster-os/kube";
+import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { FakeApiServer, NO_FAULTS } from "@cluster-os/kube/testing";
 import { seededRng, silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
@@ -127,7 +127,7 @@ describe("the cluster-wide settings", () => {
     let fake: FakeApiServer;
     let kube: KubeClient;
     beforeEach(async () => {
-      fake = await FakeApiServer.start([CLUSTER_CONFIGURATIONS]);
+      fake = await FakeApiServer.start([CLUSTER_CONFIGURATIONS, RESOURCES.configMap]);
       kube = new KubeClient(fake.connection);
     });
     afterEach(async () => {
@@ -172,6 +172,21 @@ describe("the cluster-wide settings", () => {
       expect(settings.current.servers.maximum).to.equal(3);
       await object.reconcile(undefined, NOW);
       expect(await specOf()).to.deep.equal(settings.current);
+    });
+
+    it("only a new cluster records that it has no installer to adopt", async () => {
+      const digests = { namespace: "cluster-os", name: "netboot-digests" };
+      const { object } = await server({});
+      const reconcile = async () => {
+        await object.read();
+        await object.reconcile(undefined, NOW);
+        return (await kube.find(RESOURCES.configMap, digests))?.data;
+      };
+      expect(await reconcile()).to.deep.equal({ live: "none" });
+      await kube.delete(RESOURCES.configMap, digests);
+      expect(await reconcile(), "as after an upgrade").to.equal(undefined);
+      await kube.delete(CLUSTER_CONFIGURATIONS, ref);
+      expect(await reconcile(), "when it is recreated").to.equal(undefined);
     });
 
     it("the leader writes the status once", async () => {

@@ -1,13 +1,20 @@
 import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import {
+  NETBOOT_ADOPT_UNIT,
+  NETBOOT_ADOPTED_MARKER,
+  NETBOOT_STATE_DIRECTORY,
+  SHARED_HOME_FILE,
+} from "@cluster-os/api";
 import { parseConfigFile, type ClusterConfigFile } from "@cluster-os/config";
 import { Notifier } from "@cluster-os/reconcile";
 import { Timeouts } from "@cluster-os/std";
+import { writeFileAtomic } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { readNetbootPorts } from "../src/firewall/netboot-ports.ts";
 import type { Module, ModuleContext } from "../src/module.ts";
-import { netbootModule } from "../src/netboot/module.ts";
+import { adoptLoop, netbootModule } from "../src/netboot/module.ts";
 
 function key(fill: number, comment: string): string {
   const parts = [
@@ -92,6 +99,22 @@ describe("bootstrap's part of network boot", () => {
     await writeFile(configPath, `clusterId: ${clusterId}\nsshKeys: []\n`);
     await keysLoop({ clusterId })?.round(signal);
     expect((await stored()).sshKeys).to.deep.equal([]);
+  });
+
+  it("has a server with shared storage adopt the installer, until that is settled", async () => {
+    const started = async (isServer: boolean): Promise<unknown[]> => {
+      const units: unknown[] = [];
+      const context = { settings: { runtimeRoot: root }, view: { isServer: () => isServer } };
+      await adoptLoop(context as unknown as ModuleContext, {
+        command: (_, unit) => Promise.resolve(void units.push(unit)),
+      }).round(signal);
+      return units;
+    };
+    expect(await started(true)).to.deep.equal([]);
+    await writeFileAtomic(join(root, SHARED_HOME_FILE), "", { mode: 0o600 });
+    expect([await started(false), await started(true)]).to.deep.equal([[], [NETBOOT_ADOPT_UNIT]]);
+    await writeFileAtomic(join(root, NETBOOT_STATE_DIRECTORY, NETBOOT_ADOPTED_MARKER), "", { mode: 0o600 });
+    expect(await started(true)).to.deep.equal([]);
   });
 
   it("opens only the ports of network boot, and only while they are listed", async () => {

@@ -1,9 +1,12 @@
 /** Network boot: the names that the command line, its units and bootstrap share. */
 import { z } from "zod";
+import type { PlainObject } from "./objects/kubernetes-object.ts";
+import { MANAGED_BY, NAMESPACE } from "./objects/names.ts";
 import { NODE_PORTS } from "./ports.ts";
 
 export const NETBOOT_UNIT = "cluster-os-netboot.service";
 export const NETBOOT_STORE_UNIT = "cluster-os-netboot-store.service";
+export const NETBOOT_ADOPT_UNIT = "cluster-os-netboot-adopt.service";
 
 /** Below 1024, so that no user can take it. */
 export const NETBOOT_HTTP_PORT: number = Number.parseInt(NODE_PORTS.netboot.ports[0]);
@@ -23,6 +26,20 @@ export const NETBOOT_BUNDLES_DIRECTORY = "/var/lib/cluster-os/releases";
 
 /** The ConfigMap with the digests of the files in shared storage. Servers write it, and all nodes read it. */
 export const NETBOOT_DIGESTS_CONFIG_MAP = "netboot-digests";
+/** In place of the installer's digest. Only a cluster that has neither adopts the installer that it finds in shared storage. */
+export const NETBOOT_NO_INSTALLER = "none";
+/** The file in the state directory that shows that the cluster has nothing left to adopt. */
+export const NETBOOT_ADOPTED_MARKER = "adopted";
+
+/** The digests of a new cluster. */
+export function initialNetbootDigests(): PlainObject {
+  return {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { namespace: NAMESPACE, name: NETBOOT_DIGESTS_CONFIG_MAP, labels: MANAGED_BY },
+    data: { live: NETBOOT_NO_INSTALLER },
+  };
+}
 
 /** The name of the file in the state directory that shows that a bundle's packages need no more copying. */
 export function netbootBundleMarker(bundle: string, installedVersion: string): string {

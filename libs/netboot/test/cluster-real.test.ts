@@ -1,4 +1,10 @@
-import { PORTS_ASSIGNED_CONDITION } from "@cluster-os/api";
+import {
+  initialNetbootDigests,
+  NETBOOT_NO_INSTALLER,
+  SERVERS_GROUP,
+  serverUser,
+  PORTS_ASSIGNED_CONDITION,
+} from "@cluster-os/api";
 import { KubeClient, RESOURCES } from "@cluster-os/kube";
 import { connectAs, startCluster } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
@@ -18,6 +24,9 @@ describe("network boot, on a real API server", () => {
     const server = netbootCluster(() => Promise.resolve(admin));
     const worker = netbootCluster(() => Promise.resolve(kubelet));
     expect(await worker.digests()).to.deep.equal({});
+    using bootstrap = new KubeClient(await connectAs(api, serverUser("n-b"), SERVERS_GROUP));
+    await bootstrap.create(RESOURCES.configMap, initialNetbootDigests());
+    expect(await worker.digests()).to.deep.equal({ live: NETBOOT_NO_INSTALLER });
     await server.recordDigest("live", "a");
     await server.recordDigest("packages", "b");
     expect(await worker.recordDigest("live", "c").catch(String)).to.match(/forbidden/i);

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { NetbootStatus } from "@cluster-os/api";
+import { NETBOOT_ADOPTED_MARKER, NETBOOT_NO_INSTALLER, NetbootStatus } from "@cluster-os/api";
 import { ClusterConfigFile, parseConfigFile } from "@cluster-os/config";
 import { describeError } from "@cluster-os/std";
 import { expect } from "chai";
@@ -18,7 +18,9 @@ import { readJson } from "../src/drivers/read-json.ts";
 import { readStatus } from "../src/drivers/read-status.ts";
 import { withSighting } from "../src/sightings.ts";
 import { start } from "../src/drivers/start.ts";
-import { lock, moveToShared } from "../src/drivers/store.ts";
+import { adoptInstaller } from "../src/drivers/adopt.ts";
+import { lock } from "../src/drivers/lock.ts";
+import { moveToShared } from "../src/drivers/store.ts";
 import { writeBundle, writeImage } from "./fixtures.ts";
 
 const CLUSTER_ID = "0123456789e0123456789012345678e1";
@@ -64,6 +66,7 @@ describe("cluster-os netboot", () => {
   const begin = (change: Partial<NetbootHost> = {}, from?: string, duration = 3600) =>
     start({ ...host, ...change }, duration, from, timing);
   const failure = (attempt: Promise<unknown>) => attempt.then(() => "no error", describeError);
+  const worker = { isServer: () => Promise.resolve(false) };
   const withoutShared = { sharedDirectory: () => Promise.resolve(undefined) };
 
   beforeEach(async () => {
@@ -250,7 +253,6 @@ describe("cluster-os netboot", () => {
   });
 
   describe("with shared storage that other nodes can change", () => {
-    const worker = { isServer: () => Promise.resolve(false) };
     const link = async (name: string, target: string): Promise<void> => {
       await rm(shared(name), { recursive: true });
       await symlink(join(work, target), shared(name));
@@ -315,14 +317,6 @@ describe("cluster-os netboot", () => {
       for (const route of routes.values()) if ("close" in route) await route.close();
     });
 
-    it("offers an installer that 0.2.0 stored once the administrator has imported it", async () => {
-      const unrecorded = { digests: () => Promise.resolve({}) };
-      await writeImage(shared("live"), { builtAt: 7 });
-      expect(await failure(begin(unrecorded))).to.include(`FILE can be ${shared("live")}`);
-      await begin(unrecorded, shared("live"));
-      expect(await failure(begin(worker))).to.equal("no error");
-    });
-
     it("lets a worker delete its copy of the stored installer, but not store another", async () => {
       for (const builtAt of [1, 2]) {
         await writeImage(host.localImage, { builtAt });
@@ -337,6 +331,75 @@ describe("cluster-os netboot", () => {
       await writeImage(host.localImage, { builtAt: 0 });
       await begin({ digests: down, conflictingServices: down });
       expect((await readStatus(host, NOW)).source).to.equal("local");
+    });
+  });
+
+  describe("with an installer that 0.2.0 stored", () => {
+    const isSettled = (): boolean => existsSync(join(host.state, NETBOOT_ADOPTED_MARKER));
+    beforeEach(() => writeImage(shared("live"), { release: "1" }));
+
+    for (const [name, adopt] of Object.entries({
+      adopt: adoptInstaller,
+      store: moveToShared,
+      start: () => begin(),
+    })) {
+      it(`offers it on any node after a server's "${name}", and adopts no later change`, async () => {
+        await writeBundle(host.bundles, "2", { "cluster-os": "2" });
+        await adopt(host);
+        await begin(worker);
+        expect(await readStatus(host, NOW)).to.include({ source: "shared", version: "2" });
+        await writeImage(shared("live"), { builtAt: 2 });
+        await adoptInstaller(host);
+        expect(await failure(begin())).to.include("has changed");
+      });
+    }
+
+    it("decides nothing on a worker, or during an outage of shared storage", async () => {
+      await adoptInstaller({ ...host, ...worker });
+      expect(await failure(begin(worker))).to.include("try again in a few minutes");
+      const answers = [undefined, shared("gone")];
+      const failing = { ...host, sharedDirectory: () => Promise.resolve(answers.shift()) };
+      await adoptInstaller(failing);
+      expect(await failure(adoptInstaller(failing))).to.include("does not respond");
+      expect([await host.digests(), isSettled()]).to.deep.equal([{}, false]);
+      await adoptInstaller(host);
+      expect(isSettled()).to.equal(true);
+    });
+
+    for (const [name, prepare] of Object.entries({
+      "a new cluster": () => host.recordDigest("live", NETBOOT_NO_INSTALLER),
+      "an empty store": () => rm(shared(), { recursive: true }),
+      "a wrong checksum": () => writeFile(shared("live/filesystem.squashfs"), "damage", { flag: "r+" }),
+      "a link": async () => {
+        await rm(shared("live/vmlinuz"));
+        await symlink("initrd.img", shared("live/vmlinuz"));
+      },
+    })) {
+      it(`adopts nothing with ${name}, then or later, but accepts an import`, async () => {
+        await prepare();
+        await adoptInstaller(host);
+        await rm(shared(), { recursive: true });
+        await writeImage(shared("live"));
+        expect(await failure(begin())).to.include("no server stored it");
+        await begin({}, shared("live"));
+        expect(await failure(begin(worker))).to.equal("no error");
+      });
+    }
+
+    it("trusts the server's own copy of the same image instead", async () => {
+      await writeImage(host.localImage, { release: "1" });
+      await writeFile(shared("live/vmlinuz"), "forged");
+      await moveToShared(host);
+      expect(await readFile(shared("live/vmlinuz"), "utf8")).to.equal("kernel");
+    });
+
+    it("keeps offering what a worker imports, on that worker", async () => {
+      await writeImage(join(work, "stick"), { release: "2", builtAt: 2 });
+      await begin(worker, join(work, "stick"));
+      await moveToShared({ ...host, ...worker });
+      await begin(worker);
+      expect(await readStatus(host, NOW)).to.include({ source: "local", version: "2" });
+      expect(await readImage(shared("live"))).to.include({ builtAt: 1 });
     });
   });
 

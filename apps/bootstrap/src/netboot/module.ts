@@ -2,6 +2,8 @@ import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import {
+  NETBOOT_ADOPT_UNIT,
+  NETBOOT_ADOPTED_MARKER,
   NETBOOT_BUNDLES_DIRECTORY,
   NETBOOT_LOCAL_IMAGE,
   NETBOOT_STATE_DIRECTORY,
@@ -20,6 +22,7 @@ const KEYS_TOPIC = "root-keys";
 const REQUEST_MS = 5_000;
 /** The first copy waits as long, so that it does not slow down a new cluster or an upgrade. */
 const STORE_MS = 30 * 60_000;
+const ADOPT_MS = 60_000;
 
 /** Supports network boot: gives new nodes root's SSH keys, and has the installer's files moved to shared storage. */
 export function netbootModule(context: ModuleContext): Module {
@@ -31,7 +34,7 @@ export function netbootModule(context: ModuleContext): Module {
       [KEYS_TOPIC]: async () =>
         Buffer.from(JSON.stringify(await readRootKeys(await readConfig(), authorizedKeys))),
     },
-    loops: [storeLoop(context), ...(lacksRootKeys(config) ? [keysLoop(context)] : [])],
+    loops: [adoptLoop(context), storeLoop(context), ...(lacksRootKeys(config) ? [keysLoop(context)] : [])],
   };
 }
 
@@ -63,6 +66,27 @@ function keysLoop(context: ModuleContext): LoopSpec {
       await adoptRootKeys(settings.configPath, keys);
       isDone = true;
       logger.info("copied root's SSH keys from the servers", { part: "netboot" });
+      return undefined;
+    },
+  };
+}
+
+/** Starts at once, because workers cannot offer an installer that 0.2.0 stored until a server has adopted it. */
+export function adoptLoop(
+  { self, view, settings }: ModuleContext,
+  units: Pick<typeof systemUnits, "command"> = systemUnits,
+): LoopSpec {
+  const has = (...path: string[]): boolean => existsSync(join(settings.runtimeRoot, ...path));
+  return {
+    name: "netboot-adopt",
+    everyMs: ADOPT_MS,
+    round: async (signal) => {
+      if (
+        has(SHARED_HOME_FILE) &&
+        view.isServer(self) &&
+        !has(NETBOOT_STATE_DIRECTORY, NETBOOT_ADOPTED_MARKER)
+      )
+        await units.command("start", NETBOOT_ADOPT_UNIT, { signal, wait: false });
       return undefined;
     },
   };

@@ -2,6 +2,7 @@ import {
   CLUSTER_CONFIGURATION_API_VERSION,
   CLUSTER_CONFIGURATION_NAME,
   clusterConfigurationObject,
+  initialNetbootDigests,
   type ClusterConfigurationCondition,
   type ClusterConfigurationObject,
   type ObservedCondition,
@@ -16,7 +17,7 @@ import type { MergeStatus } from "./merge/controller.ts";
 
 export interface ConfigurationObjectOptions {
   readonly kube: KubeClient;
-  readonly settings: Pick<ClusterSettings, "initial" | "problem" | "follow">;
+  readonly settings: Pick<ClusterSettings, "initial" | "isNew" | "problem" | "follow">;
   readonly logger: Logger;
 }
 
@@ -57,6 +58,8 @@ export class ConfigurationObject {
     const { kube, settings, logger } = this.#options;
     const live = this.#live;
     if (!live) {
+      // A new cluster has no installer of 0.2.0 to adopt.
+      if (settings.isNew) await createOnce(kube, initialNetbootDigests());
       const isNew = await createOnce(kube, clusterConfigurationObject(settings.initial));
       if (isNew) logger.info("created the ClusterConfiguration", { spec: settings.initial });
       return;

@@ -25,7 +25,16 @@ export async function verifyFiles(
   expected: string | undefined,
 ): Promise<VerifiedFiles | undefined> {
   if (expected === undefined) return undefined;
-  const verified: VerifiedFiles = {};
+  const found = await hashFiles(directory, names);
+  return found && directoryDigest(found.sums) === expected ? found.files : undefined;
+}
+
+/** Hashes each file in chunks and as a whole. Undefined if one cannot be opened. */
+export async function hashFiles(
+  directory: string,
+  names: readonly string[],
+): Promise<{ files: VerifiedFiles; sums: ReadonlyMap<string, string> } | undefined> {
+  const files: VerifiedFiles = {};
   const sums = new Map<string, string>();
   for (const name of names) {
     await using file = await openFileWithoutLinks(join(directory, name)).catch(() => undefined);
@@ -36,10 +45,10 @@ export async function verifyFiles(
       whole.update(chunk);
       chunks.push(hash("sha256", chunk, "base64"));
     }
-    verified[name] = { bytes, chunks };
+    files[name] = { bytes, chunks };
     sums.set(name, whole.digest("hex"));
   }
-  return directoryDigest(sums) === expected ? verified : undefined;
+  return { files, sums };
 }
 
 /** Reads by position, because all clients share the handle. Throws instead of yielding a chunk that differs from `digests`. */

@@ -7,7 +7,7 @@ import { CommandError } from "@cluster-os/std";
 import { descriptorPath, makeDirectoryWithoutLinks, openFileWithoutLinks } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { z } from "zod";
-import { chunksOf, directoryDigest } from "./digests.ts";
+import { chunksOf, directoryDigest, hashFiles } from "./digests.ts";
 
 const SQUASHFS = "filesystem.squashfs";
 export const IMAGE_FILES = [
@@ -80,6 +80,17 @@ export async function readImage(directory: string): Promise<Image | string> {
   const builtAt = (await squashfs.read(Buffer.alloc(4), 0, 4, 8)).buffer.readUInt32LE();
   const bytes = [...sizes.values()].reduce((sum, size) => sum + size);
   return { directory, sha256: manifest.sha256, bytes, release: manifest.release, builtAt };
+}
+
+export async function imageIn(directory: string): Promise<Image | undefined> {
+  const image = await readImage(directory);
+  return typeof image === "string" ? undefined : image;
+}
+
+/** Undefined if the image does not match its own checksum. */
+export async function digestOfImage(image: Image): Promise<string | undefined> {
+  const sums = (await hashFiles(image.directory, IMAGE_FILES))?.sums;
+  return sums?.get(SQUASHFS) === image.sha256 ? directoryDigest(sums) : undefined;
 }
 
 /** Returns the digest of the copy. */

@@ -5,13 +5,14 @@ import { CommandError, describeError, type Clock } from "@cluster-os/std";
 import { delay, writeFileAtomic } from "@cluster-os/std/drivers";
 import { LOADERS } from "../dnsmasq.ts";
 import type { NetbootHost } from "./host.ts";
+import { lock } from "./lock.ts";
 import { withMedium } from "./medium.ts";
 import { Offer, offerPath, reportPath } from "../offer.ts";
 import { canContinue } from "../plan.ts";
 import { renderPublicConfig } from "../public-config.ts";
 import { readJson } from "./read-json.ts";
 import { readStatus } from "./read-status.ts";
-import { findShared, importImage, lock, selectImage, selectPackages, type Selection } from "./store.ts";
+import { findShared, importImage, selectImage, selectPackages, type Selection } from "./store.ts";
 
 const WAIT_MS = 120_000;
 

@@ -1,12 +1,11 @@
 /** Keeps one copy of the installer on shared storage, and a local one only until that exists. Only servers write the shared copy. */
-import { constants, existsSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { netbootBundleMarker } from "@cluster-os/api";
+import { NETBOOT_NO_INSTALLER, netbootBundleMarker } from "@cluster-os/api";
 import { formatSize } from "@cluster-os/disks";
 import { CommandError, describeError } from "@cluster-os/std";
-import { makeDirectoryWithoutLinks, openFileWithoutLinks } from "@cluster-os/std/drivers";
-import { execa } from "execa";
+import { adoptedDigests } from "./adopt.ts";
 import type { Digests } from "./cluster.ts";
 import { verifyFiles } from "./digests.ts";
 import {
@@ -14,16 +13,17 @@ import {
   DamagedError,
   extractPackages,
   IMAGE_FILES,
+  imageIn,
   listBundles,
   packageNames,
   packagesOfBundle,
-  readImage,
   readPackages,
   removeDirectory,
   type BundlePackages,
   type Image,
 } from "./files.ts";
 import type { NetbootHost } from "./host.ts";
+import { lock } from "./lock.ts";
 import type { VerifiedFiles } from "../offer.ts";
 
 /** The copy may take this fraction of the free shared storage, which belongs to the users. */
@@ -46,33 +46,18 @@ export interface SharedStore {
 export async function findShared(host: NetbootHost): Promise<SharedStore | undefined> {
   const directory = await host.sharedDirectory();
   try {
-    return directory === undefined ? undefined : { directory, digests: await host.digests() };
+    return directory === undefined
+      ? undefined
+      : { directory, digests: await adoptedDigests(host, directory) };
   } catch (error) {
     host.log(`Shared storage is not used, because its digests cannot be read: ${describeError(error)}`);
     return undefined;
   }
 }
 
-/** Takes the lock of a directory, which it creates. Undefined if another process has it for longer than `waitSeconds`. */
-export async function lock(directory: string, waitSeconds: number): Promise<AsyncDisposable | undefined> {
-  await (await makeDirectoryWithoutLinks(directory, 0o700)).close();
-  const file = await openFileWithoutLinks(join(directory, "lock"), constants.O_WRONLY | constants.O_CREAT);
-  // The lock belongs to the open file, and so outlives flock.
-  const { failed } = await execa("flock", [`--timeout=${waitSeconds}`, "0"], {
-    stdin: file.fd as 0,
-    reject: false,
-  });
-  return failed ? void (await file.close()) : file;
-}
-
 const localPackages = (host: NetbootHost): string => join(host.state, "packages");
 const sizeOf = ({ index }: BundlePackages): number =>
   index.packages.reduce((sum, { bytes }) => sum + bytes, 0);
-
-async function imageIn(directory: string): Promise<Image | undefined> {
-  const image = await readImage(directory);
-  return typeof image === "string" ? undefined : image;
-}
 
 async function fitsShared(host: NetbootHost, shared: string, bytes: number): Promise<boolean> {
   return bytes <= SHARED_FRACTION * (await host.freeBytes(shared));
@@ -103,6 +88,7 @@ export async function moveToShared(host: NetbootHost): Promise<void> {
   await using local = await lock(host.state, 0);
   const shared = local && (await host.sharedDirectory());
   if (shared === undefined) return;
+  await adoptedDigests(host, shared);
   await using held = await lock(shared, 0);
   if (!held) return;
   const digests = await host.digests();
@@ -164,6 +150,8 @@ export async function importImage(
     await removeDirectory(host.localImage);
     return { image: { ...image, directory }, source: "shared", files };
   }
+  if (shared !== undefined && !(await host.isServer()))
+    host.log("Only this node gets it. To share it with all nodes, import it on a server.");
   await requireLocalRoom(host, image.bytes);
   await mkdir(dirname(host.localImage), { recursive: true });
   await copyImage(image, host.localImage);
@@ -171,15 +159,19 @@ export async function importImage(
 }
 
 function unverified(directory: string, digest: string | undefined): CommandError {
-  const hint = "on a server, import the stick, its image or the ISO: cluster-os netboot start --from FILE";
-  return digest === undefined
-    ? new CommandError(
-        "the installer in shared storage has no recorded digest, so any node may have changed it",
-        {
-          hint: `${hint}; if version 0.2.0 stored it and you trust all nodes, FILE can be ${directory}`,
-        },
-      )
-    : new CommandError("the installer in shared storage has changed since a server stored it", { hint });
+  if (digest === undefined)
+    return new CommandError("no server has checked the installer in shared storage since the upgrade", {
+      hint: "try again in a few minutes, or run this command on a server",
+    });
+  const problem =
+    digest === NETBOOT_NO_INSTALLER
+      ? "is damaged, or no server stored it"
+      : "has changed since a server stored it";
+  return new CommandError(`the installer in shared storage ${problem}`, {
+    hint:
+      "on a server, import the stick, its image or the ISO: cluster-os netboot start --from FILE; " +
+      `if a node with version 0.2.0 stored it and you trust all nodes, FILE can be ${directory}`,
+  });
 }
 
 /** Prefers an image of this node's version, then the newest, then the local one. */

@@ -1,5 +1,13 @@
-import { NETBOOT_RUN_DIRECTORY } from "@cluster-os/api";
-import { moveToShared, parseDuration, readStatus, serve, start } from "@cluster-os/netboot";
+import { NETBOOT_ADOPT_UNIT, NETBOOT_RUN_DIRECTORY, NETBOOT_STORE_UNIT } from "@cluster-os/api";
+import {
+  adoptInstaller,
+  moveToShared,
+  parseDuration,
+  readStatus,
+  serve,
+  start,
+  type NetbootHost,
+} from "@cluster-os/netboot";
 import { describeError, CommandError, UsageError } from "@cluster-os/std";
 import type { Context } from "../../cluster/context.ts";
 import { findSite } from "../../cluster/site.ts";
@@ -36,15 +44,20 @@ export const SUBCOMMANDS: Readonly<Record<string, Command>> = {
     args: "[DIRECTORY]",
     run: ({ args }, context) => serveAndExit(args[0] ?? NETBOOT_RUN_DIRECTORY, context),
   },
-  store: {
-    summary: "run cluster-os-netboot-store.service",
+  store: unitCommand(NETBOOT_STORE_UNIT, moveToShared),
+  adopt: unitCommand(NETBOOT_ADOPT_UNIT, adoptInstaller),
+};
+
+function unitCommand(unit: string, program: (host: NetbootHost) => Promise<void>): Command {
+  return {
+    summary: `run ${unit}`,
     isHidden: true,
     async run(_, context) {
       if (context.lab.isPossible) throw new UsageError("only the systemd unit of a node runs this command");
-      await moveToShared(systemHost(context));
+      await program(systemHost(context));
     },
-  },
-};
+  };
+}
 
 async function runNetboot(
   word: "start" | "status" | "stop",
