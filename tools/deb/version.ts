@@ -17,7 +17,9 @@ const NOT_SHIPPED = [
   "**/*.md",
   "**/*.test.ts",
   "*/*/test/**",
-  ...["generate", "packer", "prereqs", "release", "repository", "run-tests", "test"].map(
+  "infra/uml/**",
+  "libs/lab*/**",
+  ...["generate", "packer", "prereqs", "release", "repository", "run-tests", "test", "uml"].map(
     (name) => `tools/${name}/**`,
   ),
 ];

@@ -18,4 +18,17 @@ make olddefconfig
 for option in "${options[@]}"; do
   [[ $option == -* ]] || grep -qx "CONFIG_$option=y" .config || echo "warning: this kernel does not offer CONFIG_$option" >&2
 done
-nice make --silent --jobs="$(nproc)" linux
+
+compile() { nice make --silent --jobs="$(nproc)" linux; }
+vdso=arch/x86/um/vdso
+[ -d original-vdso ] || cp --recursive "$vdso" original-vdso
+
+add_fast_clock() {
+  cp "$repository"/infra/uml/fast-clock/* "$vdso" && mv "$vdso/read-clock.c" "$vdso/um_vdso.c" &&
+    { cat original-vdso/vma.c && echo '#include "publish-clock.c"'; } >"$vdso/vma.c"
+}
+
+if add_fast_clock && compile; then exit; fi
+echo "warning: building without infra/uml/fast-clock, which may not fit this source. Guests will be slower." >&2
+cp original-vdso/*.c "$vdso"
+compile

@@ -19,8 +19,10 @@ export const LAN_LINK = { guest: "vec0", host: "lan0" };
 /** Carries the host's SSH connection, which must also work during a partition. infra/qemu sets the guest's address. */
 export const HOST_LINK = { guest: "vec1", host: "host0", guestAddress: "fe80::2", hostAddress: "fe80::1" };
 
-/** The guest's memory is a file in /dev/shm. The host's own may be too small, or forbid execution. */
-const WITH_MEMORY = 'mount -t tmpfs -o size=100% tmpfs /dev/shm && TMPDIR=/dev/shm exec "$@"';
+/** The guest's memory is a file in /dev/shm. The host's own may be too small, or forbid execution. Huge pages are optional. */
+const WITH_MEMORY = `mount -t tmpfs -o size=100% tmpfs /dev/shm || exit
+mount -o remount,huge=within_size /dev/shm
+TMPDIR=/dev/shm exec "$@"`;
 
 /** Returns the command that runs a guest. All of its processes die with the first one, which makes SIGKILL a power cut. */
 export function umlCommand({ name, spec, disk, seed, journal, cpus }: UmlGuest): readonly string[] {
