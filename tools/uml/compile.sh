@@ -20,15 +20,20 @@ for option in "${options[@]}"; do
 done
 
 compile() { nice make --silent --jobs="$(nproc)" linux; }
-vdso=arch/x86/um/vdso
-[ -d original-vdso ] || cp --recursive "$vdso" original-vdso
 
-add_fast_clock() {
+vdso=arch/x86/um/vdso signals=arch/um/os-Linux/signal.c
+[ -e original.tar ] || tar --create --ignore-failed-read --file=original.tar "$vdso"/{vma,um_vdso}.c "$signals"
+restore() { tar --extract --touch --file=original.tar; }
+
+# See infra/uml/README.md.
+speed_up() {
   cp "$repository"/infra/uml/fast-clock/* "$vdso" && mv "$vdso/read-clock.c" "$vdso/um_vdso.c" &&
-    { cat original-vdso/vma.c && echo '#include "publish-clock.c"'; } >"$vdso/vma.c"
+    echo '#include "publish-clock.c"' >>"$vdso/vma.c" &&
+    sed -E -i 's/^\t(os_local_ipi_(en|dis)able\(\);)$/\t{ extern int uml_ncpus; if (uml_ncpus > 1) \1 }/' "$signals"
 }
 
-if add_fast_clock && compile; then exit; fi
-echo "warning: building without infra/uml/fast-clock, which may not fit this source. Guests will be slower." >&2
-cp original-vdso/*.c "$vdso"
+restore
+if speed_up && compile; then exit; fi
+echo "warning: building the unchanged source, because the changes for speed may not fit it. Guests will be slower." >&2
+restore
 compile

@@ -151,7 +151,6 @@ const PACKAGE_OF: Readonly<Record<string, string>> = {
   ip: "iproute2",
   unshare: "util-linux",
   nsenter: "util-linux",
-  taskset: "util-linux",
   ssh: "openssh-client",
   mount: "mount",
   dnsmasq: "dnsmasq-base",

@@ -10,8 +10,6 @@ export interface UmlGuest {
   readonly disk: string;
   readonly seed: string;
   readonly journal: string;
-  /** The host's CPUs on which it runs. */
-  readonly cpus: readonly number[];
 }
 
 /** The veth pairs in a guest's network namespace. The kernel opens `guest` with a raw socket, because it panics on a tap device. */
@@ -19,17 +17,14 @@ export const LAN_LINK = { guest: "vec0", host: "lan0" };
 /** Carries the host's SSH connection, which must also work during a partition. infra/qemu sets the guest's address. */
 export const HOST_LINK = { guest: "vec1", host: "host0", guestAddress: "fe80::2", hostAddress: "fe80::1" };
 
-/** The guest's memory is a file in /dev/shm. The host's own may be too small, or forbid execution. Huge pages are optional. */
-const WITH_MEMORY = `mount -t tmpfs -o size=100% tmpfs /dev/shm || exit
-mount -o remount,huge=within_size /dev/shm
-TMPDIR=/dev/shm exec "$@"`;
+/** The guest's memory is a file in /dev/shm. The host's own may be too small, or forbid execution. */
+const WITH_MEMORY = 'mount -t tmpfs -o size=100% tmpfs /dev/shm && TMPDIR=/dev/shm exec "$@"';
 
 /** Returns the command that runs a guest. All of its processes die with the first one, which makes SIGKILL a power cut. */
-export function umlCommand({ name, spec, disk, seed, journal, cpus }: UmlGuest): readonly string[] {
+export function umlCommand({ name, spec, disk, seed, journal }: UmlGuest): readonly string[] {
   const nic = (link: string, mac: string): string =>
     `${link}:transport=raw,ifname=${link},depth=64,gro=1,mac=${mac}`;
   return [
-    ...["taskset", "--cpu-list", cpus.join(",")],
     ...["unshare", "--pid", "--kill-child", "--mount-proc", "--propagation=slave"],
     ...["sh", "-c", WITH_MEMORY, "sh", spec.kernel],
     ...[`mem=${spec.memoryMib}M`, `ncpus=${spec.processors}`, "seccomp=on", "uml_dir=/dev/shm"],
@@ -39,17 +34,4 @@ export function umlCommand({ name, spec, disk, seed, journal, cpus }: UmlGuest):
     nic(LAN_LINK.guest, nicAddress(name)),
     nic(HOST_LINK.guest, hardwareAddress(`${name} host`)),
   ];
-}
-
-/**
- * Spreads guests over the CPUs in `allowed`, such as "0-3,8". A system call switches between two of a guest's processes on the host,
- * which is several times faster within one CPU.
- */
-export function cpusOf(number: number, processors: number, allowed: string): readonly number[] {
-  const all = allowed.split(",").flatMap((range) => {
-    const [first = 0, last = first] = range.split("-").map(Number);
-    return Array.from({ length: last - first + 1 }, (_, index) => first + index);
-  });
-  const start = ((number - 1) * processors) % all.length;
-  return [...all.slice(start), ...all.slice(0, start)].slice(0, processors);
 }

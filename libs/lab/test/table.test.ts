@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { expect } from "chai";
 import { loadModules } from "../src/drivers/host.ts";
 import { chooseDriver, DRIVERS, treeBuilds } from "../src/table/index.ts";
-import { cpusOf } from "../src/uml.ts";
 
 describe("the table of drivers", () => {
   it("gives the fastest driver that has the capabilities", () => {
@@ -55,20 +54,5 @@ describe("the table of drivers", () => {
     expect(missing).to.deep.equal(["fuse"]);
     expect(await readFile(paths.br_netfilter, "utf8")).to.equal("loaded");
     expect(await readFile(paths.tun, "utf8")).to.equal("built in");
-  });
-});
-
-describe("a User-Mode Linux guest's CPUs", () => {
-  it("are its own while the host has enough", () => {
-    expect([1, 2, 3].map((number) => cpusOf(number, 2, "0-2,6,8-9"))).to.deep.equal([
-      [0, 1],
-      [2, 6],
-      [8, 9],
-    ]);
-  });
-
-  it("are shared on a small host", () => {
-    expect([1, 2, 3].map((number) => cpusOf(number, 1, "0-1"))).to.deep.equal([[0], [1], [0]]);
-    expect(cpusOf(2, 4, "5")).to.deep.equal([5]);
   });
 });

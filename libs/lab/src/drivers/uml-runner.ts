@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { UmlSpec } from "../state.ts";
-import { cpusOf, HOST_LINK, LAN_LINK, umlCommand } from "../uml.ts";
+import { HOST_LINK, LAN_LINK, umlCommand } from "../uml.ts";
 import { startAndWait } from "./daemon.ts";
 import type { GuestRunner } from "./guest-driver.ts";
 import { bridgeToFabric, enterNamespace, ip } from "./ip.ts";
@@ -12,9 +12,7 @@ export function umlRunner(spec: UmlSpec): GuestRunner {
     sshAddress: () => ({ host: `${HOST_LINK.guestAddress}%${HOST_LINK.host}`, port: 22 }),
     async start({ number, name, paths: { seed, journal, log }, disk }) {
       await createLinks(name);
-      const allowed = /^Cpus_allowed_list:\s*(\S+)/m.exec(await readFile("/proc/self/status", "utf8"))?.[1];
-      const cpus = cpusOf(number, spec.processors, allowed ?? "0");
-      const argv = [...enterNamespace(name), ...umlCommand({ name, spec, disk, seed, journal, cpus })];
+      const argv = [...enterNamespace(name), ...umlCommand({ name, spec, disk, seed, journal })];
       const isBooting = async (): Promise<boolean> => (await readFile(log, "utf8")).includes("Linux version");
       return startAndWait(`the kernel of m${number}`, argv, log, isBooting);
     },

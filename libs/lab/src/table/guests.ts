@@ -25,7 +25,7 @@ const FEATURES_MEMORY_MIB = 6144;
 export const uml: Driver<UmlArtifacts, UmlSpec> = {
   capabilities: ["own-kernel"],
   defaultFeatures: "all",
-  needs: { programs: ["ssh", "taskset"], modules: [], sharesKernel: false },
+  needs: { programs: ["ssh"], modules: [], sharesKernel: false },
   slowness: () => UML_SLOWNESS,
   timeoutScale: () => 3,
   memoryMib: (env, features) => sizeOf(env, features).memoryMib,
