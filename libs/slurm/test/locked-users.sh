@@ -6,6 +6,8 @@ set -euo pipefail
 . "$(dirname "$0")/queue.sh"
 install "$(dirname "$0")/../../../infra/systemd/libexec/slurm-stop-recurring" "$root/usr/local/bin/"
 list=$root$(cat "$dir/input/path")
+marker=usr/lib/cluster-os/lists-locked-users
+install -D -m 644 "$(dirname "$0")/../../../infra/deb/cluster-os-slurm/root/$marker" "$root/$marker"
 start_slurmctld
 inside slurmd -D -Z -N n-a --conf-server slurmctl --conf "CPUs=8 RealMemory=8000" >"$seen/slurmd.log" 2>&1 &
 slowly idle
@@ -28,4 +30,7 @@ queue "%j %T" --user=ada >"$seen/jobs"
 try colleague submit grace colleague
 : >"$list"
 try enabled submit ada again
+inside id -u ada >"$list"
+rm "$root/$marker"
+try rollback submit ada rollback
 exit 0

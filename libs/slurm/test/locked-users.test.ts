@@ -27,6 +27,10 @@ describe("a locked user, with the real SLURM", () => {
     expect([await result("jobs"), await result("step")]).to.deep.equal(["earlier RUNNING", "accepted"]);
   });
 
+  it("is not locked out by the stale list after a rollback", async () => {
+    expect(await result("rollback")).to.equal("accepted");
+  });
+
   it("affects no colleague, and can submit again once unlocked", async () => {
     expect([await result("colleague"), await result("enabled")]).to.deep.equal(["accepted", "accepted"]);
   });

@@ -191,6 +191,9 @@ export const LOCK_HOOKS = `
 local submit, modify = slurm_job_submit, slurm_job_modify
 
 local function reject_locked(uid)
+  local marker = io.open("<%= marker %>")
+  if not marker then return nil end
+  marker:close()
   local file = io.open("<%= path %>")
   if not file then return nil end
   local text = file:read("*a") or ""
