@@ -99,6 +99,16 @@ for (const name of DriverName.options)
       ]);
     });
 
+    it("has a clock that agrees with its kernel's", async () => {
+      const program = `import ctypes, time
+now = (ctypes.c_long * 2)()
+for clock in [time.CLOCK_REALTIME, time.CLOCK_MONOTONIC] * 2000:
+    before = time.clock_gettime_ns(clock)
+    ctypes.CDLL(None).syscall(228, clock, now)
+    print(before <= now[0] * 10**9 + now[1] <= time.clock_gettime_ns(clock))`;
+      expect(await (await machine(1)).run(["python3", "-c", program])).to.equal("True\n".repeat(4000));
+    });
+
     it("runs many commands at once", async () => {
       const one = await machine(1);
       const words = Array.from({ length: 20 }, (_, index) => `it's $${index}`);
