@@ -70,7 +70,7 @@ describe("run.ts", function () {
       join(directory.path, "slow.test.ts"),
       `import { scenario } from ${JSON.stringify(join(E2E, "support/scenario.ts"))};
       scenario({ nodes: 1, minutes: 1, diskGib: 1 });
-      function show() { console.log("timeout", this.timeout()); }
+      function show() { console.log("timeout " + this.timeout()); }
       describe("a", function () {
         this.timeout(100000);
         before(function () { show.call(this.timeout(200000)); });

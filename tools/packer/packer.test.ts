@@ -38,6 +38,7 @@ describe("Packer", function () {
       "tools/packer",
       "tools/architecture",
       "tools/deps",
+      "tools/root-tree/lib.sh",
       "infra/packer",
       "infra/image",
       "infra/systemd/libexec",

@@ -33,6 +33,8 @@ export async function lintScripts(root: string, exempt: readonly string[]): Prom
     const { failed, code, all, shortMessage } = await execa(program, [...args, "--", ...scripts], {
       cwd: root,
       all: true,
+      // Nx forces colors, which would end up inside the reports.
+      env: { FORCE_COLOR: undefined },
       reject: false,
     });
     if (code === "ENOENT") throw new Error(`${program} is not installed; run make deps`);
