@@ -143,7 +143,7 @@ describe("permissions", function () {
     await kubectl("delete", "pod", NAMESPACE_FLAG, group);
   });
 
-  it("a cancelled loan stays its owner's, although a job took its place within her limit", async () => {
+  it("a cancelled loan stays its owner's, while a job waits for its place within her limit", async () => {
     await patch("slurmcluster/default", { userLimits: [{ name: ada, jobs: 1 }] });
     await eventually("the limit", async () => expect(await asAda("scontrol show licenses")).to.include(ada));
     const uid = Number(await asAda("id --user"));
@@ -153,8 +153,12 @@ describe("permissions", function () {
       expect(await loansOn(worker, "%t %u %W")).to.include(`S ${ada} user-limit.${ada}.jobs:1`);
     await eventually("her loan", isCounted);
     const job = await asAda(SBATCH);
+    const cancelled = await loansOn(worker, "%i %u");
     await asAda(`scancel --me --name=pod-loan@${worker.name}`);
-    await reaches(job, "RUNNING");
+    // Either the job or the new loan can start first. real-lending.test.ts forces the former.
+    await eventually("the cancellation", async () =>
+      expect(await loansOn(worker, "%i %u")).not.to.deep.equal(cancelled),
+    );
     await eventually("her new loan", isCounted);
     await kubectl("delete", "pod", "borrower");
     await asAda(`scancel ${job}`);
