@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import { lchownSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
+import { chmodSync, lchownSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { expect } from "chai";
 import { execa } from "execa";
@@ -66,6 +67,25 @@ describe("env build: with the real builder", function () {
       expect((await build("hello", `--${flag} ${file(`${flag}-link`)}`)).stderr).to.include("a user's link");
     }
     expect(readdirSync(file("out"))).to.deep.equal([]);
+  });
+
+  it("needs no permission to list the destination", async () => {
+    chmodSync(file("out"), 0o300);
+    const path = file("environment.yml", `channels: [file://${file("")}, nodefaults]\ndependencies: [hello]`);
+    const main = join(import.meta.dirname, "../src/main.ts");
+    await execa("setpriv", [
+      "--bounding-set=-dac_override,-dac_read_search",
+      ...[process.execPath, "--conditions=@cluster-os/source", main],
+      ...["env", "build", "tiny", "-f", path, "--to", file("out")],
+    ]);
+    expect(readdirSync(file("out"))).to.deep.equal(["tiny.bundle"]);
+  });
+
+  it("names the file that it cannot write", async () => {
+    mkdirSync(file("out/tiny.bundle.part"));
+    expect((await build("hello")).stderr)
+      .to.include(file("out/tiny.bundle.part"))
+      .and.not.include("/proc/");
   });
 
   it("reports the solver's error or a bad destination, and writes nothing", async () => {

@@ -1,4 +1,4 @@
-/** The one table of the nodes' ports. LoadBalancers, the limits on users' processes and the firewall derive from it. */
+/** The one table of the nodes' ports. LoadBalancers, the limits on users' processes and the firewall, except for DHCP, use it. */
 import { MPI_PORTS } from "./slurm/schema/node-checks.ts";
 import { API_LAN_PORT } from "./users/api-access.ts";
 

@@ -36,12 +36,12 @@ async function readInput(maxBytes: number): Promise<Uint8Array> {
   return Buffer.concat(chunks, Math.min(size, maxBytes));
 }
 
-/** Opens a file or directory that a command line names, for reading. Root follows a user's link only to what that user owns. */
-export async function openNamed(path: string): Promise<FileHandle> {
+/** Opens a file or directory that a command line names. Root follows a user's link only to what that user owns. */
+export async function openNamed(path: string, flags: number = constants.O_RDONLY): Promise<FileHandle> {
   // The links to a process's descriptors cannot be resolved by name.
   const checksLinks =
     process.platform === "linux" &&
     process.getuid?.() === 0 &&
     !/^\/(dev\/stdin|(dev|proc\/\w+)\/fd\/\d+)$/.test(path);
-  return checksLinks ? openWithoutLinks(await resolveOwnedLinks(path), constants.O_RDONLY) : open(path);
+  return checksLinks ? openWithoutLinks(await resolveOwnedLinks(path), flags) : open(path, flags);
 }

@@ -14,6 +14,7 @@ export {
 export {
   descriptorPath,
   makeDirectoryWithoutLinks,
+  O_PATH,
   openDirectoryWithoutLinks,
   openFileWithoutLinks,
   openWithoutLinks,

@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from "node:path";
 
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 /** Needs no permission to list a directory. Node.js has no constant for it. */
-const O_PATH = 0o10_000_000;
+export const O_PATH = 0o10_000_000;
 
 /** A path that keeps leading to an open file or directory, whatever happens to its name. Child processes can use it too. */
 export function descriptorPath({ fd }: FileHandle): string {

@@ -1,6 +1,6 @@
 /** `env build`: runs environment-builder on this computer and packs its output. */
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, open, rename, rm, stat, writeFile } from "node:fs/promises";
+import { constants, mkdir, mkdtemp, open, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import {
   EnvironmentBuildEvent,
@@ -9,7 +9,7 @@ import {
   type EnvironmentManifest,
 } from "@cluster-os/api";
 import { CommandError, UsageError, describeError, parseJson } from "@cluster-os/std";
-import { descriptorPath } from "@cluster-os/std/drivers";
+import { descriptorPath, O_PATH } from "@cluster-os/std/drivers";
 import { execa } from "execa";
 import { command, type Command } from "../../command-line/command.ts";
 import { openNamed, readFileStart } from "../../drivers/files.ts";
@@ -64,9 +64,11 @@ export const build: Command = command({
 });
 
 async function buildBundle(build: Build): Promise<EnvironmentManifest> {
-  await using parent = await openNamed(dirname(build.path)).catch((cause: unknown) => {
-    throw cannotWrite(build.path, cause);
-  });
+  await using parent = await openNamed(dirname(build.path), O_PATH | constants.O_DIRECTORY).catch(
+    (cause: unknown) => {
+      throw cannotWrite(build.path, cause);
+    },
+  );
   const destination = join(descriptorPath(parent), basename(build.path));
   const partial = `${destination}.part`;
   const leftovers: string[] = [];
@@ -90,7 +92,9 @@ async function buildBundle(build: Build): Promise<EnvironmentManifest> {
     await rename(partial, destination);
     return manifest;
   } catch (cause) {
-    throw cause instanceof Error && "syscall" in cause ? cannotWrite(build.path, cause) : cause;
+    if (!(cause instanceof Error && "syscall" in cause)) throw cause;
+    cause.message = cause.message.replaceAll(destination, () => build.path);
+    throw cannotWrite(build.path, cause);
   } finally {
     process.off("SIGINT", abort).off("SIGTERM", abort);
     if (isCreated) await rm(partial, { force: true });
