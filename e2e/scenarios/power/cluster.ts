@@ -1,28 +1,47 @@
 import { STORAGE_STATE_DIRECTORY } from "@cluster-os/api";
 import { Cluster, type LabNode } from "@cluster-os/lab-cluster";
 import { expect } from "chai";
+import { namesOf, patch } from "../../support/cluster-os.ts";
+import { reachHub } from "../../support/jupyter.ts";
 import { MINUTE_MS } from "../../support/scenario.ts";
 import { withController } from "../../support/slurm.ts";
-import { hasSharedHome, metadataNode, queryCeph } from "../../support/storage.ts";
-import { uniqueName } from "../../support/users.ts";
+import { hasSharedHome } from "../../support/storage.ts";
+import { addUser, uniqueName } from "../../support/users.ts";
 
-interface CephStatus {
-  readonly quorum: readonly number[];
-  readonly osdmap: { readonly num_up_osds: number };
-  readonly pgmap: { readonly pgs_by_state: readonly { readonly state_name: string }[] };
-}
-
-export interface Roles {
-  /** Runs slurmctld, and stays on. */
-  readonly controller: LabNode;
-  readonly victim: LabNode;
-}
-
+/**
+ * The first node is the only server, holds the data and stays on. The other two only run users' work, so they return quickly and can
+ * be off together. The chaos test cuts the power of servers and storage nodes.
+ */
 export class PowerCluster extends Cluster {
   readonly user: string = uniqueName("power");
   readonly home: string = `/home/${this.user}`;
 
-  /** Starts the nodes that are off, and waits until all take jobs and storage can lose one again. */
+  get workers(): readonly [LabNode, LabNode] {
+    const [, ...workers] = this.three();
+    return workers;
+  }
+
+  async form(): Promise<void> {
+    await this.boot("--nodes", "1", "--max-servers", "1");
+    const server = await this.lab.machine(1);
+    if (!this.spec.reuse) {
+      const labels = { "stays-on": "true" };
+      await this.eventually("storage is limited to the server", async () => {
+        for (const name of await namesOf("clusternodes"))
+          await patch("clusternode", name, { spec: { labels } });
+        await patch("sharedfilesystem", "default", { spec: { nodeSelector: labels } });
+      });
+      const config = await server.run(["cat", "/etc/cluster-os/cluster-os.yaml"]);
+      for (let count = 1; count < this.size; count += 1) await this.lab.add(config);
+    }
+    await reachHub(this.lab, server, 8 * MINUTE_MS);
+    await this.recover();
+    await addUser(this.lab, this.user, this.machines);
+    // A dead node blocks a directory that it has used, so each worker has its own.
+    await this.asUser(this.first, "mkdir", ...this.workers.map(({ name }) => name));
+  }
+
+  /** Starts the nodes that are off, and waits until all take jobs. */
   async recover(): Promise<void> {
     const machines = await this.startAll();
     const check = async (): Promise<void> => {
@@ -33,21 +52,23 @@ export class PowerCluster extends Cluster {
       if (this.nodes.length === 0) await this.findNodes();
       const states = await this.first.machine.run(["sinfo", "--noheader", "--format=%T"]);
       expect(states).to.match(/^((idle|mixed|allocated)\n)+$/);
-      const { quorum, osdmap, pgmap } = await queryCeph<CephStatus>(this.nodes, "status");
-      expect([quorum.length, osdmap.num_up_osds], "monitors and OSDs").to.deep.equal([3, 3]);
-      for (const { state_name } of pgmap.pgs_by_state) expect(state_name).to.include("active+clean");
     };
     await this.eventually("SLURM and storage on all nodes", check, 8 * MINUTE_MS);
   }
 
-  /** The victim runs neither slurmctld nor the metadata server, because their failovers take minutes. */
-  roles(): Promise<Roles> {
-    return this.waitForValue("the roles", async () => {
-      const controller = await this.nodeWith("--exact", "slurmctld");
-      const metadata = await metadataNode(this.nodes);
-      const victim = this.nodes.findLast((node) => node !== controller && node !== metadata);
-      return controller && victim && { controller, victim };
-    });
+  /** The pods and jobs that `start` creates do not run on the server. */
+  async onWorkers(start: () => Promise<unknown>): Promise<void> {
+    const { name, machine } = this.first;
+    await patch("clusternode", name, { spec: { unschedulable: true } });
+    try {
+      await this.eventually("the server is cordoned", async () => {
+        expect(await machine.run(["sinfo", "--states=drain", "--format=%N"])).to.include(name);
+        expect(await namesOf("nodes", "--field-selector=spec.unschedulable=true")).to.include(name);
+      });
+      await start();
+    } finally {
+      await patch("clusternode", name, { spec: { unschedulable: false } });
+    }
   }
 
   /** The first node on which pgrep finds a process. */

@@ -1,4 +1,5 @@
 import type { Machine } from "@cluster-os/lab";
+import type { LabNode } from "@cluster-os/lab-cluster";
 import { expect } from "chai";
 import {
   awaitCompleted,
@@ -12,7 +13,7 @@ import {
 } from "../../support/gated-job.ts";
 import { MINUTE_MS } from "../../support/scenario.ts";
 import { uniqueName } from "../../support/users.ts";
-import type { PowerCluster, Roles } from "./cluster.ts";
+import type { PowerCluster } from "./cluster.ts";
 
 export type JobKind = "a batch job" | "an array" | "a step on two nodes";
 
@@ -22,19 +23,20 @@ const ATTEMPTS = 5;
 /** Cuts a node's power within a second of a job's COMPLETED. Returns the results and logs that are damaged afterwards. */
 export async function cutAfterJob(
   cluster: PowerCluster,
-  roles: Roles,
+  victim: LabNode,
   kind: JobKind,
 ): Promise<readonly string[]> {
-  const { controller, victim } = roles;
+  const controller = cluster.first;
   for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
     const name = uniqueName("job-");
-    const job = await start(cluster, roles, kind, name);
+    const job = await start(cluster, victim, kind, name);
     const paths = (kind === "a batch job" ? [""] : ["0", "1"]).flatMap((task) =>
-      ["result", "log"].map((type) => `${cluster.home}/${name}.${type}${task}`),
+      ["result", "log"].map((type) => `${cluster.home}/${victim.name}/${name}.${type}${task}`),
     );
     const expected = Object.fromEntries(paths.map((path) => [path, sha256(resultOf(name))]));
+    const seenFile = `${cluster.home}/${victim.name}/${name}.seen`;
     // The follower reads only after the cut, because a reader makes the writer's node flush.
-    const read = `${awaitGate(`${name}-cut`)}; sha256sum ${paths.join(" ")} >${name}.seen; true`;
+    const read = `${awaitGate(`${name}-cut`)}; sha256sum ${paths.join(" ")} >${seenFile}; true`;
     const follower = await cluster.submit(controller, read, `--dependency=afterok:${job}`);
     await cluster.awaitGated(victim);
 
@@ -53,12 +55,15 @@ export async function cutAfterJob(
     console.log(`        (${victim.machine.name} lost power ${delayMs} ms after COMPLETED)`);
 
     await openGate(`${name}-cut`, [controller.machine]);
+    // Otherwise SLURM waits minutes for the job's epilog, and the follower starts only after the node has returned.
+    for (const change of [["State=DOWN", "Reason=off"], ["State=RESUME"]])
+      await controller.machine.run(["scontrol", "update", `NodeName=${victim.name}`, ...change]);
     await victim.machine.start();
     const damaged = await findDamaged(controller.machine, expected);
     await cluster.eventually(
       "the follower has read the same",
       async () => {
-        const seen = await cluster.asUser(controller, "cat", `${name}.seen`);
+        const seen = await cluster.asUser(controller, "cat", seenFile);
         expect(damagedFiles(expected, seen)).to.deep.equal(damaged);
       },
       6 * MINUTE_MS,
@@ -68,15 +73,12 @@ export async function cutAfterJob(
   return expect.fail(`the host is too busy to cut the power within ${WITHIN_MS} ms; stop other work on it`);
 }
 
-async function start(
-  cluster: PowerCluster,
-  { controller, victim }: Roles,
-  kind: JobKind,
-  name: string,
-): Promise<string> {
+async function start(cluster: PowerCluster, victim: LabNode, kind: JobKind, name: string): Promise<string> {
+  const controller = cluster.first;
+  const file = `${victim.name}/${name}`;
   const script = (task: string): string =>
-    `${awaitGate(name)}; ${printResult(name)} | tee ${name}.result${task}`;
-  const options = (task: string): string[] => [`--job-name=${name}`, `--output=${name}.log${task}`];
+    `${awaitGate(name)}; ${printResult(name)} | tee ${file}.result${task}`;
+  const options = (task: string): string[] => [`--job-name=${name}`, `--output=${file}.log${task}`];
   if (kind === "a batch job") return cluster.submit(victim, script(""), ...options(""));
   if (kind === "an array")
     return cluster.submit(victim, script("$SLURM_ARRAY_TASK_ID"), "--array=0-1", ...options("%a"));

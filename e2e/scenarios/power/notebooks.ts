@@ -14,7 +14,7 @@ export async function cutAfterWrite(
 ): Promise<readonly string[]> {
   const hub = await reachHub(cluster.lab, cluster.first.machine, 8 * MINUTE_MS);
   const user = await addHubUser(hub, uniqueName(profile));
-  await user.start(profile);
+  await cluster.onWorkers(() => user.start(profile));
   const victim = await cluster.waitForValue("the server's node", () =>
     cluster.nodeWith(`--uid=${user.name}`, "--full", "cluster_os_hub.server"),
   );
@@ -22,7 +22,7 @@ export async function cutAfterWrite(
   await victim.machine.kill();
 
   await cluster.recover();
-  const damaged = await findDamaged(cluster.three(victim)[1].machine, expected);
+  const damaged = await findDamaged(cluster.first.machine, expected);
   await cluster.eventually("the server is removed", () => user.stop(), 8 * MINUTE_MS);
   return damaged;
 }

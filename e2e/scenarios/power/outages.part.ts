@@ -55,7 +55,7 @@ export function outages(cluster: PowerCluster): void {
 
   it("a job does not complete after an eviction, and the next one does", async () => {
     const name = uniqueName("evicted-");
-    const { controller, victim } = await cluster.roles();
+    const [controller, victim] = cluster.three();
     const job = await startWriter(victim, name);
     const follower = await cluster.submit(controller, "true", `--dependency=afterok:${job}`);
     const lastLoss = async (): Promise<string> =>

@@ -1,29 +1,26 @@
 /** What the cluster reported as finished or saved survives a power cut. CLUSTER_OS_POWER_CUTS sets the number of cuts. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { LabNode } from "@cluster-os/lab-cluster";
 import { expect } from "chai";
 import { findDamaged, resultOf, sha256 } from "../../support/gated-job.ts";
 import { MINUTE_MS, scenario, SLOW_NODES, tearDownLab } from "../../support/scenario.ts";
 import { withController } from "../../support/slurm.ts";
-import { addUser } from "../../support/users.ts";
 import { PowerCluster } from "./cluster.ts";
 import { cutAfterJob, type JobKind } from "./jobs.ts";
 import { cutAfterWrite, saveNotebook, upload } from "./notebooks.ts";
 import { outages } from "./outages.part.ts";
 
 const cluster = scenario(
-  { nodes: 3, features: "all", capabilities: ["own-kernel"], minutes: 120, diskGib: 16, ...SLOW_NODES },
+  { nodes: 3, features: "all", capabilities: ["own-kernel"], minutes: 70, diskGib: 16, ...SLOW_NODES },
   PowerCluster,
 );
 
 /** It returns the damaged files. */
-type Cut = readonly [after: string, run: () => Promise<readonly string[]>];
+type Cut = readonly [after: string, run: (worker: LabNode) => Promise<readonly string[]>];
 
 const JOB_KINDS: readonly JobKind[] = ["a batch job", "a step on two nodes", "an array"];
-const JOBS = JOB_KINDS.map((kind): Cut => [
-  kind,
-  async () => cutAfterJob(cluster, await cluster.roles(), kind),
-]);
+const JOBS = JOB_KINDS.map((kind): Cut => [kind, (worker) => cutAfterJob(cluster, worker, kind)]);
 const NOTEBOOKS: readonly Cut[] = [
   ["an upload to a pod", () => cutAfterWrite(cluster, "pod", upload)],
   ["a notebook's save in a job", () => cutAfterWrite(cluster, "slurm", saveNotebook)],
@@ -31,20 +28,21 @@ const NOTEBOOKS: readonly Cut[] = [
   ["an upload to a job", () => cutAfterWrite(cluster, "slurm", upload)],
 ];
 
-/** Each kind once, and then only jobs, which start much faster than notebooks. */
-function cuts(): readonly Cut[] {
+/** Each kind once, and then only jobs, which start much faster than notebooks. Jobs run on both workers at the same time. */
+function rounds(): readonly (readonly Cut[])[] {
   const count = Number(process.env["CLUSTER_OS_POWER_CUTS"] || 20);
   if (!Number.isInteger(count) || count < 0) throw new Error("CLUSTER_OS_POWER_CUTS must be a whole number");
-  return [...JOBS, ...NOTEBOOKS, ...Array.from({ length: count }, () => JOBS).flat()].slice(0, count);
+  const notebooks = NOTEBOOKS.slice(0, Math.max(0, count - JOBS.length));
+  const jobs = Array.from({ length: count }, () => JOBS)
+    .flat()
+    .slice(0, count - notebooks.length);
+  const pairs = jobs.flatMap((_, at) => (at % 2 === 0 ? [jobs.slice(at, at + 2)] : []));
+  return pairs.toSpliced(2, 0, ...notebooks.map((cut) => [cut]));
 }
 
 describe("power cuts on nodes with their own kernel", function () {
   this.timeout(20 * MINUTE_MS);
-  before(async () => {
-    await cluster.boot();
-    await cluster.recover();
-    await addUser(cluster.lab, cluster.user, cluster.machines);
-  });
+  before(() => cluster.form());
   afterEach(async () => {
     await cluster.recover();
     await withController(() => cluster.first.machine.run(["scancel", `--user=${cluster.user}`]));
@@ -52,8 +50,8 @@ describe("power cuts on nodes with their own kernel", function () {
   after(tearDownLab);
 
   it("control: without the flush, writeback saves an older file, but a completed job loses its output", async () => {
-    const roles = await cluster.roles();
-    const { machine } = roles.victim;
+    const [victim] = cluster.workers;
+    const { machine } = victim;
     expect(await machine.run(["sysctl", "--values", "vm.dirty_expire_centisecs"])).to.equal("400\n");
     const program = await readFile(join(import.meta.dirname, "writeback.py"), "utf8");
     const closed: Record<string, string> = {};
@@ -69,18 +67,21 @@ describe("power cuts on nodes with their own kernel", function () {
     // The power cut undoes both.
     await machine.run(["mount", "--bind", "/dev/null", "/usr/lib/cluster-os/plugstack-flush.conf"]);
     await machine.run(["sysctl", "--write", "vm.dirty_expire_centisecs=3000"]);
-    const damaged = await cutAfterJob(cluster, roles, "a batch job").catch(async (error: unknown) => {
+    const damaged = await cutAfterJob(cluster, victim, "a batch job").catch(async (error: unknown) => {
       await machine.kill();
       throw error;
     });
     expect(damaged, "the damaged files").not.to.deep.equal([]);
-    expect(await findDamaged(roles.controller.machine, closed)).to.deep.equal([]);
+    expect(await findDamaged(cluster.first.machine, closed)).to.deep.equal([]);
   });
 
-  for (const [at, [event, run]] of cuts().entries())
-    it(`cut ${at + 1}, after ${event}, loses nothing`, async () => {
-      expect(await run()).to.deep.equal([]);
-    });
-
   outages(cluster);
+
+  for (const [at, cuts] of rounds().entries())
+    it(`round ${at + 1}: nothing is lost in ${cuts.map(([event]) => `a cut after ${event}`).join(" and ")}`, async () => {
+      const running = cluster.workers.flatMap((worker, index) => cuts[index]?.[1](worker) ?? []);
+      // A failure must not leave the other cut running into the next test.
+      await Promise.allSettled(running);
+      expect((await Promise.all(running)).flat()).to.deep.equal([]);
+    });
 });
