@@ -6,7 +6,7 @@ import { silentLogger, type Logger } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { MemoryNetwork, slurmReadingOrder } from "../src/index.ts";
 import { NotLeadingError, openDirectoryStore, openReplica, type Replica } from "../src/drivers/index.ts";
-import { save, submit } from "./support/slurm-writer.ts";
+import { save, scriptOf, submit } from "./support/slurm-writer.ts";
 
 const SET = ["a", "b", "c"];
 const TIMEOUT_MS = 60_000;
@@ -110,6 +110,24 @@ describe("a replica", function () {
     expect(await readFile(join(nodes.state("c"), "job_state"), "utf8")).to.equal(
       "written while the replica was down",
     );
+  });
+
+  it("refills the jobs' files that a power cut left empty, but brings back no removed job", async () => {
+    await using nodes = await Nodes.open();
+    await nodes.lead("a", 1, true);
+    for (const job of [1, 2]) submit(nodes.state("a"), job, 1);
+    await nodes.of("a").flush(signal());
+    await nodes.of("a")[Symbol.asyncDispose]();
+    await rm(join(nodes.state("a"), "hash.1/job.1"), { recursive: true });
+    save(nodes.state("a"), "job_state", "[2]");
+    await truncate(join(nodes.state("a"), "hash.2/job.2/script"));
+    await nodes.start("a");
+    for (const [at, id] of ["a", "c"].entries()) {
+      await nodes.lead(id, at + 1);
+      expect(await readFile(join(nodes.state(id), "hash.2/job.2/script"), "utf8")).to.equal(scriptOf(2));
+      expect(await readFile(join(nodes.state(id), "job_state"), "utf8")).to.equal("[2]");
+      expect(await readdir(join(nodes.state(id), "hash.1"))).to.deep.equal([]);
+    }
   });
 
   for (const restarts of [false, true]) {

@@ -1,6 +1,6 @@
 import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
-import type { Hash } from "../entry.ts";
+import type { Entry, Hash } from "../entry.ts";
 import { blocksOf, type Manifest, type ReplicaId } from "../manifest.ts";
 import { encodeMessage } from "../message.ts";
 import type { ReplicationEffect, ReplicationInput } from "../protocol.ts";
@@ -8,7 +8,7 @@ import type { ReadingOrder } from "../reading-order.ts";
 import type { Store } from "../store/store.ts";
 import type { Transport } from "../transport.ts";
 import { DirectoryReader } from "./read-directory.ts";
-import { RestoreError, restoreDirectory, type Owner } from "./restore-directory.ts";
+import { refillFiles, RestoreError, restoreDirectory, type Owner } from "./restore-directory.ts";
 import { DirectoryWatch } from "./watch-directory.ts";
 
 /** The effects that need disk I/O. */
@@ -47,12 +47,16 @@ export class DiskWork implements AsyncDisposable {
   #written = 0;
   /** When the last full scan started. */
   #fullScanAt: Instant = -Infinity;
+  /** The write-once files of the stored snapshot, until the directory is known to have their content. */
+  #uncheckedFiles: readonly Entry[];
 
   constructor(options: DiskWorkOptions, report: (input: ReplicationInput) => void) {
     const { directory, order, store } = options;
     this.#options = options;
     this.#report = report;
     this.#reader = new DirectoryReader(directory, order, store);
+    const { entries = [] } = store.inventory.snapshots.at(-1) ?? {};
+    this.#uncheckedFiles = entries.filter(({ path }) => order.writtenOnce.test(path));
     this.#watch = new DirectoryWatch(directory, order, () => report({ kind: "changed" }));
   }
 
@@ -188,6 +192,8 @@ export class DiskWork implements AsyncDisposable {
 
   async #capture(ticket: number): Promise<ReplicationInput> {
     try {
+      await refillFiles(this.#options.directory, this.#uncheckedFiles, this.#options.store);
+      this.#uncheckedFiles = [];
       await this.#watch.refresh();
       const now = this.#options.clock.now();
       const isFullScan = now - this.#fullScanAt >= FULL_SCAN_INTERVAL_MS;
@@ -205,6 +211,7 @@ export class DiskWork implements AsyncDisposable {
       this.requestFullScan();
       const onWritten = (entries: number): void => void (this.#written = entries);
       await restoreDirectory({ directory, manifest, store, onWritten, ...(owner ? { owner } : {}) });
+      this.#uncheckedFiles = [];
       // The old reader would keep requiring files of the replaced directory, which this snapshot may never have had.
       this.#reader = new DirectoryReader(directory, order, store, { entries: manifest.entries });
       await this.#watch.refresh();

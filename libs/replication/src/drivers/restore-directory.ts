@@ -3,15 +3,17 @@ import {
   chmodSync,
   chownSync,
   closeSync,
+  constants,
   fchmodSync,
   fchownSync,
   lchownSync,
+  lstatSync,
   mkdirSync,
   openSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { chmod, chown, cp, mkdir, rename, rm, stat } from "node:fs/promises";
+import { chmod, chown, cp, mkdir, open, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { ignoreMissing } from "@cluster-os/std/drivers";
 import type { Entry, Hash } from "../entry.ts";
@@ -114,6 +116,21 @@ async function restoreEntry(
       return restoreFile(path, entry, store, owner);
     default:
       return entry satisfies never;
+  }
+}
+
+/** Rewrites the files that are shorter than their entries, as a power cut leaves those that their program did not flush. */
+export async function refillFiles(directory: string, entries: readonly Entry[], store: Store): Promise<void> {
+  const yielder = new Yielder();
+  for (const entry of entries.filter((one) => one.kind === "file")) {
+    await yielder.next();
+    const path = join(directory, entry.path);
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    if (!stats?.isFile() || stats.size >= entry.size) continue;
+    await using file = await open(path, constants.O_WRONLY | constants.O_NOFOLLOW);
+    const damaged = await fill(file.fd, entry, store);
+    if (damaged.length > 0)
+      throw new RestoreError(`${entry.path} is incomplete, and its copy is damaged`, damaged);
   }
 }
 
