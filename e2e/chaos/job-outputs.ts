@@ -21,7 +21,6 @@ export class JobOutputs {
 
   /** Submits a job for each machine. The returned function lets them write, and resolves as soon as they have completed. */
   async submit(lab: Lab, machines: readonly Machine[]): Promise<() => Promise<void>> {
-    const controller = await waitForValue("the controller", async () => (await controllersOf(lab))[0]);
     const jobs = machines.map((machine) => ({ machine, name: uniqueName(`${machine.name}-`) }));
     const pathOf = (name: string): string => `/home/${HOME_USER}/${name}`;
     await Promise.all(
@@ -29,7 +28,7 @@ export class JobOutputs {
         const node = (await machine.run(["hostname"])).trim();
         const script = `${awaitGate(name)}; ${printResult(name)} | tee ${pathOf(name)}`;
         // A second run would hide a loss.
-        const options = ["--no-requeue", "--mem=32", `--nodelist=${node}`, `--output=${pathOf(name)}.log`];
+        const options = ["--no-requeue", "--mem=64", `--nodelist=${node}`, `--output=${pathOf(name)}.log`];
         const id = await submitOnce(machine, ...options, `--wrap=${script}`);
         await waitForValue("the job's name", () =>
           machine.run(["scontrol", "update", `JobId=${id}`, `JobName=${name}`]).then(() => true),
@@ -37,6 +36,7 @@ export class JobOutputs {
       }),
     );
     return async () => {
+      const controller = await waitForValue("the controller", async () => (await controllersOf(lab))[0]);
       await Promise.all(
         jobs.flatMap(({ machine, name }) => [awaitCompleted(controller, name), openGate(name, [machine])]),
       );

@@ -16,13 +16,16 @@ export async function useDurableSubmissions(lab: Lab): Promise<void> {
 /** Submits a held job. Returns its ID and its comment, which distinguishes it from a loan that reuses the ID. */
 export async function submitHeldJob(machine: Machine): Promise<string> {
   const comment = uniqueName("held-");
-  return `${await submit(machine, "--hold", `--comment=${comment}`, "--output=/dev/null", "--wrap=true")} ${comment}`;
+  return `${await submit(machine, "--hold", `--comment=${comment}`, "--output=/dev/null", `--wrap=: ${comment}`)} ${comment}`;
 }
 
-/** The results of {@link submitHeldJob} that are no longer pending. */
+/** The results of {@link submitHeldJob} that are no longer pending, or have lost their script. */
 export async function lostJobs(submitted: readonly string[]): Promise<readonly string[]> {
   const pending = await onMachine(1, "squeue", "--noheader", "--states=PENDING", "--format=%A %k");
-  return submitted.filter((job) => !pending.split("\n").includes(job));
+  const queued = submitted.filter((job) => pending.split("\n").includes(job));
+  const print = 'for job; do scontrol write batch_script "${job% *}" -; done';
+  const scripts = await onMachine(1, "sh", "-ec", print, "sh", ...queued);
+  return submitted.filter((job) => !scripts.includes(job.replace(/^\d+/, ":")));
 }
 
 /** The machines on which slurmctld runs. */

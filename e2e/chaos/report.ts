@@ -97,7 +97,7 @@ After each round, the test checks that:
 
 ## Results
 
-- API writes: ${writes("writes")} (each server rejected the write or did not respond within 5 s).
+- API writes: ${writes("writes")} (each server rejected the write or did not respond in time).
 - Flushed writes to /home: ${writes("homeWrites")} (including those of nodes that were off).
 - Jobs: ${rounds.findLast(({ jobs }) => jobs)?.jobs?.durable ?? 0} durable ones and the output of ${total(rounds, ({ jobs }) => jobs?.completed)} completed ones checked.
 - Loans: ${total(rounds, ({ loans }) => loans?.verified)} checked, ${rounds.filter(({ loans }) => loans).length} of them for new pods after a recovery. Pods replaced during faults: ${total(rounds, ({ loans }) => loans?.replaced)}.

@@ -60,10 +60,12 @@ async function runSteps(round: Round, context: RoundContext, progress: Progress)
   const targets = machines.filter(({ number }) => isTargeted(number, round.faults));
   const completeJobs = await outputs?.submit(lab, targets);
   const holdJob = async (machine: Machine): Promise<number> => jobs.push(await submitHeldJob(machine));
-  await waitForValue("a durable submission", async () => holdJob(await machineAt(0)));
-  // The faults start while one loan is being granted and another returned, and before writeback could store the jobs' output.
+  // The faults start while one loan is being granted and another returned, and before writeback could store the jobs' files.
   await borrowers.replace();
-  await completeJobs?.();
+  await Promise.all([
+    completeJobs?.(),
+    waitForValue("a durable submission", async () => holdJob(await machineAt(0))),
+  ]);
   const { result: background } = await withFaults(lab, round, progress.faults, (reverting) =>
     Promise.all([
       borrowers.churn(reverting),

@@ -22,7 +22,9 @@ export class Writer {
     while (!signal.aborted) {
       const started = performance.now();
       await this.#write();
-      await delay(Math.max(0, started + scaled(EVERY_MS) - performance.now()));
+      const tookMs = performance.now() - started;
+      // Starting kubectl is expensive on guests, and must not take the CPU from a recovery.
+      await delay(Math.max(scaled(EVERY_MS), scaled(tookMs)) - tookMs);
     }
   }
 

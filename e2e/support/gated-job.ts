@@ -24,7 +24,7 @@ export function resultOf(name: string): string {
 
 /** A shell command that waits for {@link openGate}. */
 export function awaitGate(name: string): string {
-  return `until [ -e /run/${name} ]; do sleep 0.5; done`;
+  return `until [ -e /run/${name} ]; do sleep 2; done`;
 }
 
 export async function openGate(name: string, machines: readonly Machine[]): Promise<void> {

@@ -9,7 +9,7 @@ export async function kubectlOn(
   args: readonly string[],
 ): Promise<string | undefined> {
   const { exitCode, stdout } = (await machine?.exec([
-    ...["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "--request-timeout=5s"],
+    ...["kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", `--request-timeout=${5 * machine.slowness}s`],
     ...args,
   ])) ?? { exitCode: 1, stdout: "" };
   return exitCode === 0 ? stdout : undefined;

@@ -38,6 +38,11 @@ export class SlurmUse {
 
   /** Submits a job every few seconds for `ms`. Each must be accepted and complete. */
   async submitFor(ms: number): Promise<void> {
+    await this.expectCompleted(await this.queueFor(ms));
+  }
+
+  /** Like {@link submitFor}, but returns the jobs without waiting for them. */
+  async queueFor(ms: number): Promise<readonly string[]> {
     const jobs: string[] = [];
     let longestMs = 0;
     for (const end = performance.now() + ms; performance.now() < end; await delay(EVERY_MS)) {
@@ -46,6 +51,10 @@ export class SlurmUse {
       longestMs = Math.max(longestMs, performance.now() - started);
     }
     console.log(`        (${jobs.length} jobs submitted, the slowest in ${(longestMs / 1000).toFixed(1)} s)`);
+    return jobs;
+  }
+
+  async expectCompleted(jobs: readonly string[]): Promise<void> {
     for (const job of jobs)
       await timed(`job ${job} has run`, async () => (await jobState(this.#user, job)) === "COMPLETED");
   }

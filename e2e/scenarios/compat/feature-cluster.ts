@@ -16,7 +16,7 @@ export const EVERY_FEATURE = {
   capabilities: ["host-files"],
   timeoutScale: 3,
   waits: { atLeastMs: 6 * MINUTE_MS, everyMs: 2000, outageMs: 4 * MINUTE_MS },
-  diskGib: 30,
+  diskGib: 36,
 } as const;
 
 export class FeatureCluster extends Cluster {

@@ -1,10 +1,11 @@
 import type { Lab, Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { kubectl, must } from "../../support/cluster-os.ts";
+import { waitUntilHealthy } from "../../support/health.ts";
 import { machineOf } from "../../support/machines.ts";
 import { eventually, MINUTE_MS, timed, waitForValue } from "../../support/scenario.ts";
 import { isFailoverReady, isReplicated, isSaved, SAVED_JOBS } from "../../support/slurm-state.ts";
-import { slurmCluster } from "../../support/slurm.ts";
+import { slurmCluster, waitForIdle } from "../../support/slurm.ts";
 import { uniqueName } from "../../support/users.ts";
 
 const FAILOVER_MS = 4 * MINUTE_MS;
@@ -68,6 +69,8 @@ async function startLoop(machine: Machine, user: string, options = "") {
 }
 
 async function findRoles(lab: Lab): Promise<Record<"controller" | "login" | "third", Machine>> {
+  await waitUntilHealthy(lab);
+  await waitForIdle(await lab.machines());
   await timed("SLURM can fail over", isFailoverReady, FAILOVER_MS);
   const node = await waitForValue(
     "the controller",

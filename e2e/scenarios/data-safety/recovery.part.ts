@@ -1,6 +1,7 @@
 import type { Lab, Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, must } from "../../support/cluster-os.ts";
+import { waitUntilHealthy } from "../../support/health.ts";
 import { expectStatus, readChecksums, recoverStorage, writeRandomFiles } from "../../support/recovery.ts";
 import { eventually, MINUTE_MS, timed } from "../../support/scenario.ts";
 import { hasSharedHome, isRedundant, storageStatus } from "../../support/storage.ts";
@@ -17,10 +18,14 @@ export function recovery(lab: Lab): void {
     const [first, second, third] = (await lab.machines()) as readonly [Machine, Machine, Machine];
     survivor = first;
     // The previous part has just restarted a node, which Ceph may not have noticed yet.
+    await waitUntilHealthy(lab);
     for (const machine of [first, second, third])
       await timed(`/home on ${machine.name}`, () => hasSharedHome(machine), 3 * MINUTE_MS);
     checksums = await writeRandomFiles(second, DIRECTORY);
     await waitForReplicas();
+    await eventually("the survivor has a report on SLURM", async () =>
+      expect(await first.run(["cluster-os", "status"])).to.match(/^SLURM: (?!unknown)/m),
+    );
     await Promise.all([second.kill(), third.kill()]);
     await expectStatus(DOWN);
     await expectStatus(/SLURM: unknown since/);

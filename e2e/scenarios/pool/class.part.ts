@@ -28,6 +28,8 @@ export function schoolClass(lab: Lab): void {
     const pools = await Promise.all((await labNodes(lab)).map(poolMib));
     const seats = Math.min(
       STUDENTS,
+      // The control plane requests most of a server's first CPU, and a notebook a twentieth.
+      pools.length * (20 * Number(await machine.run(["nproc"])) - 17),
       pools.reduce((sum, mib) => sum + Math.floor((mib - 1024) / 512), 0),
     );
     expect(seats, "the notebooks that fit").to.be.at.least(AT_ONCE);

@@ -2,9 +2,10 @@ import { findCondition } from "@cluster-os/api";
 import { Cluster } from "@cluster-os/lab-cluster";
 import { expect } from "chai";
 import { patch } from "../../support/cluster-os.ts";
+import { statuses } from "../../support/health.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { clusterNodes, isReady } from "../../support/nodes.ts";
-import { eventually, MINUTE_MS } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS, SLOW_NODES } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 import { hasSharedHome, isRedundant, storageStatus } from "../../support/storage.ts";
 
@@ -12,7 +13,7 @@ import { hasSharedHome, isRedundant, storageStatus } from "../../support/storage
 export const STORAGE_NODES = {
   nodes: 3,
   features: "storage",
-  timeoutScale: 3,
+  ...SLOW_NODES,
   up: ["--failed-server-grace", "20s"],
 } as const;
 
@@ -21,6 +22,9 @@ export class StorageCluster extends Cluster {
   /** Waits until all running nodes are Ready, store data, have /home and are idle, and every file has three replicas. */
   async becomeHealthy(): Promise<void> {
     const check = async (): Promise<void> => {
+      // This starts no process, and the API does not yet show that a node has restarted.
+      for (const { machine, status } of await statuses(this.lab))
+        expect(status.kubernetes.state, machine.name).to.equal("ready");
       const objects = await clusterNodes();
       const { nodes: entries = [] } = await storageStatus();
       const nodes = await this.findNodes();

@@ -76,7 +76,7 @@ export function faults(cluster: StorageCluster): void {
   it("while storage stalls, slurmctld is not fenced, root logs in and no node is drained", async () => {
     const [{ machine }] = cluster.three();
     const key = await lab.laptop().run(["cat", `${await laptopKey(lab)}.pub`]);
-    await machine.run(["sh", "-c", "umask 077; mkdir -p /root/.ssh; cat >/root/.ssh/authorized_keys"], {
+    await machine.run(["sh", "-c", "umask 077; mkdir -p /root/.ssh; cat >>/root/.ssh/authorized_keys"], {
       stdin: Buffer.from(key),
     });
     const use = await SlurmUse.start(lab);
@@ -87,9 +87,12 @@ export function faults(cluster: StorageCluster): void {
       ...(await signalProgram(one, "cluster-os-ceph-osd", "STOP")),
     ];
     const frozen = await Promise.all(cluster.machines.map(freeze));
+    let jobs: readonly string[];
     try {
       const before = await stream.count();
-      await use.submitFor(STALL_MS);
+      jobs = await use.queueFor(STALL_MS);
+      // With the kernel's client, a job ends only after its flush.
+      if (!cluster.has("own-kernel")) await use.expectCompleted(jobs);
       expect(await ssh(lab, "root", machine, "id -u")).to.equal("0\n");
       expect(await stream.count(), "writes during the stall").to.be.at.most(before + 1);
       expect(await machine.run(["sinfo", "--noheader", "--states=drain", "--format=%N"])).to.match(/^\s*$/);
@@ -104,6 +107,7 @@ export function faults(cluster: StorageCluster): void {
     }
     await stream.advance();
     await stream.expectNoneLost(machine);
+    if (cluster.has("own-kernel")) await use.expectCompleted(jobs);
   });
 
   it("a node whose mount fails takes no work, and nothing is written below the mount point", async () => {

@@ -56,6 +56,8 @@ function searchFile(path: string): void {
 
 /** Searches the regular files below a directory. With `worldReadableOnly`, skips those that not every user can read. */
 function searchDirectory(directory: string, worldReadableOnly: boolean): void {
+  // A User-Mode Linux guest has a second /proc here.
+  if (directory === "/run/lab/proc") return;
   for (const name of readdirSync(directory)) {
     const path = join(directory, name);
     try {

@@ -132,6 +132,8 @@ export class Machine {
       {
         what: `${this.name} to finish booting`,
         timeoutMs: options.timeoutMs ?? BOOT_TIMEOUT_MS * this.#driver.slowness,
+        // Each poll takes CPU time from a slow machine's boot.
+        everyMs: this.#driver.slowness > 1 ? 3000 : 50,
         ...(options.signal === undefined ? {} : { signal: options.signal }),
       },
     );
