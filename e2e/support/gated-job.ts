@@ -38,7 +38,8 @@ export async function openGate(name: string, machines: readonly Machine[]): Prom
 export async function awaitCompleted(controller: Machine, name: string, count: number = 1): Promise<number> {
   const seconds = (3 * MINUTE_MS * controller.slowness) / 1000;
   const records = `<(exec tail --lines=200 -F --sleep-interval=0.05 --pid=$$ ${COMPLETIONS} 2>/dev/null </dev/null)`;
-  const script = `timeout ${seconds} grep --max-count=${count} " Name=${name} JobState=COMPLETED " ${records} >/dev/null`;
+  // With /dev/null as its output, grep would exit at the first match.
+  const script = `found=$(timeout ${seconds} grep --max-count=${count} " Name=${name} JobState=COMPLETED " ${records})`;
   return 1000 * Number(await controller.run(["bash", "-c", `${script} && echo $EPOCHREALTIME`]));
 }
 

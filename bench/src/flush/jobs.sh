@@ -23,10 +23,10 @@ if [[ $load == writer ]]; then
   sleep 5
 fi
 
-job=$(sbatch --parsable --hold --job-name=bench-flush --nodelist="$HOSTNAME" --mem=16 --array="1-$count" --wrap="$script")
+job=$(sbatch --parsable --hold --job-name=bench-flush --nodelist="$HOSTNAME" --mem=64 --array="1-$count" --wrap="$script")
 started=$(date +%s%3N)
 scontrol release "$job"
-while states=$(squeue --noheader --states=all --jobs="$job" --format=%T) && [[ $states == *ING* ]]; do sleep 0.5; done
+while states=$(squeue --noheader --states=all --jobs="$job" --format=%T) && [[ $states == *ING* ]]; do sleep 1; done
 if [[ $(sort --unique <<<"$states") != COMPLETED ]]; then
   echo "not all tasks of job $job completed; see: scontrol show job $job" >&2
   exit 1
