@@ -56,18 +56,17 @@ export class PowerCluster extends Cluster {
     await this.eventually("SLURM and storage on all nodes", check, 8 * MINUTE_MS);
   }
 
-  /** The pods and jobs that `start` creates do not run on the server. */
+  /** The pods and jobs that `start` creates do not run on the server. A cordon would also move slurmctld. */
   async onWorkers(start: () => Promise<unknown>): Promise<void> {
     const { name, machine } = this.first;
-    await patch("clusternode", name, { spec: { unschedulable: true } });
+    const update = ["scontrol", "update", `NodeName=${name}`];
+    await this.kubectl("taint", "--overwrite", "node", name, "stays-on:NoSchedule");
+    await machine.run([...update, "State=DRAIN", "Reason=stays on"]);
     try {
-      await this.eventually("the server is cordoned", async () => {
-        expect(await machine.run(["sinfo", "--states=drain", "--format=%N"])).to.include(name);
-        expect(await namesOf("nodes", "--field-selector=spec.unschedulable=true")).to.include(name);
-      });
       await start();
     } finally {
-      await patch("clusternode", name, { spec: { unschedulable: false } });
+      await machine.run([...update, "State=RESUME"]);
+      await this.kubectl("taint", "node", name, "stays-on-");
     }
   }
 

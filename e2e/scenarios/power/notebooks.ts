@@ -18,6 +18,7 @@ export async function cutAfterWrite(
   const victim = await cluster.waitForValue("the server's node", () =>
     cluster.nodeWith(`--uid=${user.name}`, "--full", "cluster_os_hub.server"),
   );
+  expect(victim.name, "the notebook's node").not.to.equal(cluster.first.name);
   const expected = await write(user);
   await victim.machine.kill();
 
