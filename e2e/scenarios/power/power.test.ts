@@ -12,7 +12,7 @@ import { cutAfterWrite, saveNotebook, upload } from "./notebooks.ts";
 import { outages } from "./outages.part.ts";
 
 const cluster = scenario(
-  { nodes: 3, features: "all", capabilities: ["own-kernel"], minutes: 70, diskGib: 16, ...SLOW_NODES },
+  { nodes: 3, features: "all", capabilities: ["own-kernel"], minutes: 50, diskGib: 16, ...SLOW_NODES },
   PowerCluster,
 );
 
