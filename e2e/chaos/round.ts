@@ -60,12 +60,10 @@ async function runSteps(round: Round, context: RoundContext, progress: Progress)
   const targets = machines.filter(({ number }) => isTargeted(number, round.faults));
   const completeJobs = await outputs?.submit(lab, targets);
   const holdJob = async (machine: Machine): Promise<number> => jobs.push(await submitHeldJob(machine));
-  // The faults start while one loan is being granted and another returned, and before writeback could store the jobs' files.
+  await waitForValue("a durable submission", async () => holdJob(await machineAt(0)));
+  // The faults start while one loan is being granted and another returned, and before writeback could store the jobs' output.
   await borrowers.replace();
-  await Promise.all([
-    completeJobs?.(),
-    waitForValue("a durable submission", async () => holdJob(await machineAt(0))),
-  ]);
+  await completeJobs?.();
   const { result: background } = await withFaults(lab, round, progress.faults, (reverting) =>
     Promise.all([
       borrowers.churn(reverting),

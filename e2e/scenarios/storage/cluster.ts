@@ -5,7 +5,7 @@ import { patch } from "../../support/cluster-os.ts";
 import { statuses } from "../../support/health.ts";
 import type { LabNode } from "../../support/machines.ts";
 import { clusterNodes, isReady } from "../../support/nodes.ts";
-import { eventually, MINUTE_MS, SLOW_NODES } from "../../support/scenario.ts";
+import { eventually, MINUTE_MS } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
 import { hasSharedHome, isRedundant, storageStatus } from "../../support/storage.ts";
 
@@ -13,7 +13,7 @@ import { hasSharedHome, isRedundant, storageStatus } from "../../support/storage
 export const STORAGE_NODES = {
   nodes: 3,
   features: "storage",
-  ...SLOW_NODES,
+  timeoutScale: 3,
   up: ["--failed-server-grace", "20s"],
 } as const;
 
