@@ -1,6 +1,6 @@
-import { copyFile, mkdir, mkdtemp, rename } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rename } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { ignoreMissing } from "@cluster-os/std/drivers";
+import { ignoreMissing, writeFileAtomic } from "@cluster-os/std/drivers";
 import type { Settings } from "../settings.ts";
 
 type ClusterPaths = Pick<
@@ -20,7 +20,8 @@ export async function archiveCluster(paths: ClusterPaths, clusterId: string): Pr
   await mkdir(paths.archiveDirectory, { recursive: true, mode: 0o700 });
   // A new directory each time, so that files moved by an earlier attempt do not conflict.
   const directory = await mkdtemp(join(paths.archiveDirectory, `cluster-${clusterId}-`));
-  await copyFile(paths.protocolStatePath, join(directory, basename(paths.protocolStatePath)));
+  const state = await readFile(paths.protocolStatePath);
+  await writeFileAtomic(join(directory, basename(paths.protocolStatePath)), state, { mode: 0o600 });
   for (const path of [paths.clusterConfigurationPath, paths.snapshotsDirectory, paths.replicasDirectory])
     await rename(path, join(directory, basename(path))).catch(ignoreMissing);
   return directory;

@@ -95,6 +95,7 @@ async function move(from: string, to: string): Promise<void> {
     // rename(2) reports EXDEV before it checks whether the source exists.
     if (!(await pathExists(from))) return;
     await cp(from, to, { recursive: true, preserveTimestamps: true });
+    await execa("sync", ["--file-system", dirname(to)]);
     await rm(from, { recursive: true, force: true });
   }
 }
