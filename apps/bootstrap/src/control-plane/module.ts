@@ -19,6 +19,7 @@ import type { Trust } from "../server/admission/admission-service.ts";
 import { autopilotPolicy } from "../server/autopilot/policy.ts";
 import { CERTIFICATE_TOPIC, certificateHandler } from "../server/certificates/certificate-handler.ts";
 import { ControlPlane } from "../server/control-plane.ts";
+import { mayRollBack } from "../upgrades/release/dpkg-installer.ts";
 import { StatusProbe } from "./status-probe.ts";
 
 /** The leader renews its Lease in each pass, so a ready server keeps this period. */
@@ -46,6 +47,7 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
     self,
     kubeconfigPath: settings.kubeconfigPath,
     manifestsPath: settings.manifestsPath,
+    mayRollBack,
     isReady,
     requestRegistration: async (to) => {
       const address = view.find(to)?.meshAddress;

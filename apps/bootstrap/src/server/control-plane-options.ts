@@ -16,6 +16,8 @@ export interface ControlPlaneOptions {
   readonly kubeconfigPath: string;
   /** Path of the manifests that the package installs into the cluster. */
   readonly manifestsPath: string;
+  /** Whether this node runs an upgrade that is not confirmed. */
+  readonly mayRollBack: () => Promise<boolean>;
   /** Whether this node's API server is ready. */
   readonly isReady: () => boolean;
   /** Requests that a member register its Kubernetes Node again. */

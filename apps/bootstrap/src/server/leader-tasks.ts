@@ -141,10 +141,12 @@ export class LeaderTasks {
 
   /** Installs the package's manifests if they are due. After a package upgrade, the first upgraded leader does this. */
   async #install(kube: KubeClient): Promise<void> {
-    const { distribution, manifestsPath, logger } = this.#options;
+    const { distribution, manifestsPath, mayRollBack, logger } = this.#options;
     const manifests = await readManifests(manifestsPath);
     const installed = await readInstalled(kube);
     if (isInstallationDue(installed, manifests)) {
+      // Manifests are never downgraded, and no other node may have their images.
+      if (await mayRollBack()) return;
       logger.info("installing the cluster's objects", {
         version: manifests.version,
         digest: manifests.digest,

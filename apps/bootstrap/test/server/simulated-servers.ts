@@ -134,10 +134,11 @@ export class SimulatedServers implements AsyncDisposable {
     const settings = await ClusterSettings.open({ path, seed: settingsOfFile({ maxServers: 3 }), logger });
     const view = new View(this.#protocol());
     const noop = (): Promise<void> => Promise.resolve();
-    const host = { isReady: true };
+    const host = { isReady: true, mayRollBack: false };
     const distribution = {
       name: "k3s",
       issueKubeconfig: noop,
+      adminKubeconfig: () => kubeconfigPath,
       nameservers: () => Promise.resolve(["192.0.2.1"]),
       removeMember: (name: string) => Promise.resolve(void this.removed.push(name)),
     };
@@ -147,6 +148,7 @@ export class SimulatedServers implements AsyncDisposable {
       self,
       kubeconfigPath,
       manifestsPath,
+      mayRollBack: () => Promise.resolve(host.mayRollBack),
       isReady: () => host.isReady,
       requestRegistration: (nodeId) => Promise.resolve(void this.registrationRequests.push(nodeId)),
       trust: {

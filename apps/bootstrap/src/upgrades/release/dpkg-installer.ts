@@ -85,6 +85,12 @@ export function releaseInstaller(timeouts: Timeouts, root = "/"): ReleaseInstall
   };
 }
 
+/** Whether the installed packages may still be replaced by the previous ones. */
+export async function mayRollBack(root: string = "/"): Promise<boolean> {
+  const attempt = await readAttempt(root);
+  return attempt !== undefined && attempt.phase !== "confirmed" && attempt.phase !== "failed";
+}
+
 async function updatedAt(root: string): Promise<number> {
   const recorded = Date.parse(String(await readFileIfExists(join(root, UPDATED))).trim());
   return recorded || (await stat(join(root, "var/lib/dpkg/info/base-files.list"))).mtime.getTime();

@@ -4,7 +4,7 @@ import { Timeouts } from "@cluster-os/std";
 import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
-import { releaseInstaller } from "../../../src/upgrades/release/dpkg-installer.ts";
+import { mayRollBack, releaseInstaller } from "../../../src/upgrades/release/dpkg-installer.ts";
 import type { ReleaseInstaller } from "../../../src/upgrades/release/installer.ts";
 import { findTree, scratchSystem, type TestPackage } from "./scratch-system.ts";
 
@@ -70,16 +70,21 @@ describe("the release installer, with real apt and dpkg", function () {
     installer.start(bundle, { id: String(++attempts), debian: false, timeoutSeconds: 120, ...options });
 
   async function succeed(): Promise<void> {
-    const confirm = until("the trial", async () => (await installer.attempt())?.phase === "trial").then(() =>
-      installer.confirm(),
+    const confirm = until("the trial", async () => (await installer.attempt())?.phase === "trial").then(
+      async () => {
+        expect(await mayRollBack(system.root)).to.equal(true);
+        await installer.confirm();
+      },
     );
     await Promise.all([supervise(), confirm]);
+    expect(await mayRollBack(system.root)).to.equal(false);
   }
 
   async function expectRollback(why: string): Promise<void> {
     await supervise();
     const attempt = await installer.attempt();
     expect(attempt?.phase).to.equal("failed");
+    expect(await mayRollBack(system.root)).to.equal(false);
     expect(attempt?.reason).to.contain(why).and.contain("previous Cluster-OS packages again");
     expect(await versions("cluster-os", "cluster-os-slurm")).to.deep.equal(["1", "1"]);
     expect((await system.run("dpkg", "--audit")).stdout).to.equal("");
