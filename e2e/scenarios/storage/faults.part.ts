@@ -149,9 +149,9 @@ export function faults(cluster: StorageCluster): void {
     const before = await daemons();
     const kept = await writeFile(machine);
     const directory = `/shared/${uniqueName("fill")}`;
-    // 6 GiB, twice the space of a lab node.
+    // 6 GiB, twice the space of a lab node. The files come first, because a full Ceph rejects a new one with "Permission denied".
     const fill =
-      'mkdir "$1"; for n in $(seq 96); do dd if=/dev/zero of="$1/$n" bs=4M count=16 conv=fsync status=none; done';
+      'mkdir "$1"; cd "$1"; touch $(seq 96); for n in *; do dd if=/dev/zero of=$n bs=4M count=16 conv=nocreat,fsync status=none; done';
     try {
       expect((await machine.exec(["sh", "-ec", fill, "fill", directory])).stderr).to.include("No space left");
       await timed(
