@@ -121,6 +121,17 @@ describe("status with shared storage", () => {
     expect(stdout).to.include("\nStorage: available, 12Gi of 100Gi used, 3 copies on 3 nodes, redundant\n");
   });
 
+  it("distinguishes full from nearly full", async () => {
+    const { status, ...object } = filesystem(3, {}, "NearFull");
+    const nearly = await type("status", cluster({ ...object, status: { ...status } }));
+    expect(nearly.stdout).to.include("used, nearly full,").and.not.include("Permission denied");
+    const conditions = (status?.conditions ?? []).map((one) =>
+      one.type === "NearFull" ? { ...one, reason: "Full" } : one,
+    );
+    const full = await type("status", cluster({ ...object, status: { ...status, conditions } }));
+    expect(full.stdout).to.include("used, full,").and.include('new files get "Permission denied"');
+  });
+
   it("does not show an old report as current", async () => {
     const { status, ...object } = filesystem(3);
     const { stdout } = await type(

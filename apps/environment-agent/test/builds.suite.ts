@@ -149,6 +149,13 @@ describe("builds", () => {
     expect((await attempt(mustNotRun, RETRY))?.message).to.contain("not mounted");
   });
 
+  it("name a full Ceph as a possible cause of EACCES", async () => {
+    const report = await attempt(() =>
+      Promise.reject(Object.assign(new Error("denied"), { code: "EACCES" })),
+    );
+    expect(report?.message).to.contain("denied; shared storage may be full");
+  });
+
   it("stop when they are withdrawn", async () => {
     let stop: ((result: string) => void) | undefined;
     const run = async () => {

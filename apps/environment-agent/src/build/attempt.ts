@@ -42,7 +42,10 @@ export class Attempt {
       await requireStore();
       return await (this.#build.image ? this.#verifyImport(this.#build.image) : this.#buildImage());
     } catch (error) {
-      if (!hasCode(error, "ENOSPC", "EDQUOT")) return this.#failed("InternalError", describeError(error));
+      // A full Ceph rejects new files with EACCES.
+      const hint = hasCode(error, "EACCES") ? "; shared storage may be full: see cluster-os status" : "";
+      if (!hasCode(error, "ENOSPC", "EDQUOT"))
+        return this.#failed("InternalError", describeError(error) + hint);
       const disk = this.#stage === "Starting" ? "the node's disk" : "the shared file system";
       return this.#failed("DiskFull", `${disk} is full; free some space or remove an environment`);
     }

@@ -64,6 +64,12 @@ def _write_problem(home: Path) -> str | None:
                 f"Your home directory {home} is full, so nothing can be saved. "
                 "Delete files, or ask an administrator for more space."
             )
+        if error.errno == errno.EACCES and os.access(home, ALL_ACCESS):
+            # A full Ceph rejects new files with this error.
+            return (
+                f"Nothing can be saved in {home}, probably because shared storage is full. "
+                "Delete files, or ask an administrator."
+            )
         return f"Nothing can be saved in {home}: {error.strerror}. Ask an administrator."
     return None
 

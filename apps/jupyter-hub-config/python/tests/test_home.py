@@ -27,6 +27,14 @@ def test_a_full_home(tmp_path, monkeypatch, number):
     assert list(tmp_path.iterdir()) == []
 
 
+def test_a_home_on_a_full_ceph(tmp_path, monkeypatch):
+    def fail(**options):
+        raise OSError(errno.EACCES, os.strerror(errno.EACCES))
+
+    monkeypatch.setattr("tempfile.NamedTemporaryFile", fail)
+    assert "shared storage is full" in unusable_settings(tmp_path)["IPYTHONDIR"]
+
+
 def test_a_home_that_takes_only_part_of_a_write(tmp_path):
     limits = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.setrlimit(resource.RLIMIT_FSIZE, (4096, limits[1]))

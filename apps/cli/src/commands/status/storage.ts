@@ -56,17 +56,20 @@ function summarize(filesystem: SharedFilesystemObject | undefined): readonly str
   if (["NoQuorum", "Recovering"].includes(ready.reason)) return [`Storage: not available (${ready.message})`];
   const healthy = findCondition(conditions, "Healthy");
   const restarts = findCondition(conditions, "DaemonsCurrent");
+  const space = findCondition(conditions, "NearFull");
+  const isFull = space?.reason === "Full";
   const isRedundant = findCondition(conditions, "Redundant")?.status === "True";
   const storing = nodes.filter(({ stores }) => stores).length;
   const parts = [
     ready.status === "True" ? "available" : `not available (${ready.message || ready.reason})`,
     ...(capacity === undefined ? [] : [`${used ?? "0"} of ${capacity} used`]),
-    ...(findCondition(conditions, "NearFull")?.status === "True" ? ["nearly full"] : []),
+    ...(space?.status === "True" ? [isFull ? "full" : "nearly full"] : []),
     ...(replicas ? [`${quantity(replicas, "copy", "copies")} on ${quantity(storing, "node")}`] : []),
     ...(replicas ? [isRedundant ? "redundant" : "not redundant"] : []),
   ];
   return [
     `Storage: ${parts.join(", ")}`,
+    ...(isFull ? [`  new files get "Permission denied", and ${space.message}`] : []),
     ...(healthy?.status === "False" ? [`  Ceph reports: ${healthy.message}`] : []),
     ...(conditions ?? []).filter(({ reason }) => reason === "NoRoom").map(({ message }) => `  ${message}`),
     ...(restarts?.status === "False" ? [`  ${restarts.message}`] : []),
