@@ -158,6 +158,12 @@ export function faults(cluster: StorageCluster): void {
         "NearFull",
         async () => findCondition((await storageStatus()).conditions, "NearFull")?.status === "True",
       );
+      await eventually("status explains the error of a new file", async () => {
+        const { stderr } = await machine.exec(["touch", `${directory}/${uniqueName("new")}`]);
+        expect(stderr).to.include("Permission denied");
+        const { stdout } = await machine.exec(["cluster-os", "status"]);
+        expect(stdout).to.include("used, full,").and.include('new files get "Permission denied"');
+      });
       await expectFile([other.machine], kept);
     } finally {
       await machine.run(["rm", "-rf", directory]);
