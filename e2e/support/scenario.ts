@@ -5,6 +5,7 @@ import { describeError } from "@cluster-os/std";
 import { waitFor as waitUnscaled } from "@cluster-os/std/drivers";
 import type { Declaration } from "../declaration.ts";
 import { currentCluster, LAB, useCluster } from "./cluster-os.ts";
+import { hasFailure } from "./has-failure.ts";
 
 export const MINUTE_MS = 60_000;
 
@@ -36,7 +37,7 @@ export function scenario(
 }
 
 /**
- * A scenario's `after` hook: removes the machines, unless `CLUSTER_OS_KEEP_LAB` is set. If a test or a `before` hook failed, it
+ * A scenario's `after` hook: removes the machines, unless `CLUSTER_OS_KEEP_LAB` is set. If a test or a hook failed, it
  * first saves the journals in `dist/logs`, because a rare failure has to be diagnosed from a single run.
  */
 export async function tearDownLab(this: Mocha.Context): Promise<void> {
@@ -51,17 +52,7 @@ export async function tearDownLab(this: Mocha.Context): Promise<void> {
 export async function keepJournalsIfFailed(this: Mocha.Context): Promise<void> {
   let suite = this.test?.parent;
   while (suite?.parent && !suite.parent.root) suite = suite.parent;
-  if (suite && hasFailedTest(suite)) await saveSuiteJournals(suite);
-}
-
-function hasFailedTest({ tests, suites }: Mocha.Suite): boolean {
-  return tests.some((test) => test.isFailed()) || suites.some(hasFailedTest);
-}
-
-function hasFailure({ tests, suites }: Mocha.Suite): boolean {
-  // A test whose `before` hook failed never starts and has no state. A skipped test is pending.
-  const hasNotPassed = (test: Mocha.Test): boolean => !test.isPassed() && !test.isPending();
-  return tests.some(hasNotPassed) || suites.some(hasFailure);
+  if (suite && hasFailure(suite)) await saveSuiteJournals(suite);
 }
 
 function saveSuiteJournals({ file = "scenario" }: Mocha.Suite): Promise<void> {
