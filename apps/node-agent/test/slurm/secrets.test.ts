@@ -1,6 +1,7 @@
 import { chmod, chown, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
+import { readAfterPowerCut } from "@cluster-os/tools/power-cut";
 import { expect } from "chai";
 import { readSecret, writeSecret } from "../../src/roles/slurm/drivers/files.ts";
 
@@ -33,5 +34,21 @@ describe("slurm: a key file that another process changed", () => {
     if (uid !== 0) return this.skip();
     await chown(path, 1, gid);
     expect(await readSecret(path, username)).to.equal(undefined);
+  });
+});
+
+describe("slurm: a replaced key", () => {
+  it("survives a power cut, with its owner and mode", async function () {
+    if (userInfo().uid !== 0) return this.skip();
+    this.timeout(60_000);
+    const found = await readAfterPowerCut({
+      prepare: "printf old >/srv/key; sync --file-system /srv",
+      code: `
+        import { writeSecret } from "../../src/roles/slurm/drivers/files.ts";
+        await writeSecret("/srv/key", Buffer.from("new"), "daemon");`,
+      cwd: import.meta.dirname,
+      read: "cat /srv/key; stat --format=' %U %a' /srv/key",
+    });
+    expect(found).to.equal("new daemon 400");
   });
 });

@@ -6,6 +6,8 @@ import { parseJson } from "../json.ts";
 export interface WriteOptions {
   /** Permission bits of the file, for example 0o600. */
   readonly mode: number;
+  /** The file's owner, which it has before its content. Default: this process's. */
+  readonly owner?: { readonly uid: number; readonly gid: number };
   /** Set this where another program writes the same file, so that the two never share a temporary file. */
   readonly writer?: string;
 }
@@ -47,8 +49,10 @@ export async function writeFileAtomic(
   }
 }
 
-async function fill(file: FileHandle, content: string | Uint8Array, { mode }: WriteOptions): Promise<void> {
+async function fill(file: FileHandle, content: string | Uint8Array, options: WriteOptions): Promise<void> {
+  const { mode, owner } = options;
   try {
+    if (owner) await file.chown(owner.uid, owner.gid);
     await file.chmod(mode);
     await file.writeFile(content);
     // Truncate after writing, so that the file is never empty.

@@ -1,6 +1,5 @@
-import { constants } from "node:fs";
-import { mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { readdir, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
 import { readFileIfExists, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { JWKS_PATH } from "../files.ts";
 
@@ -58,20 +57,8 @@ export async function writeSecret(
   user: string,
   mode = 0o400,
 ): Promise<void> {
-  const { uid, gid } = await ownerOf(user);
-  const draft = `${path}.draft`;
-  await mkdir(dirname(path), { recursive: true });
-  await rm(draft, { force: true });
-  const file = await open(draft, constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY, mode);
-  try {
-    await file.chown(uid, gid);
-    await file.chmod(mode);
-    await file.writeFile(content);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(draft, path);
+  // slurmctld writes some of these files too, as NAME.new.
+  await writeFileAtomic(path, content, { mode, owner: await ownerOf(user), writer: "node-agent" });
 }
 
 /**
