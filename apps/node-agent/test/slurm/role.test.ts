@@ -644,6 +644,23 @@ describe("slurm: the role", () => {
     expect(outdated.leaseDuration).to.equal(20);
   });
 
+  it("allows a slow node longer for that restart, up to the longest Lease that the API accepts", async () => {
+    const granted: unknown[] = [];
+    for (const scale of [2, 3, 10]) {
+      const world = new World(new Timeouts(scale));
+      world.controller = RUNS;
+      await world.renew();
+      world.now = 1000;
+      await world.extendForRestart();
+      granted.push([world.leaseDuration, world.actions.at(-1)]);
+    }
+    expect(granted).to.deep.equal([
+      [40, "extend 3 140500"],
+      [60, "extend 3 160500"],
+      [60, "extend 3 160500"],
+    ]);
+  });
+
   it("does not extend them if the node shuts down, or another node leads", async () => {
     for (const change of [{ isGoingDown: true }, { copy: replicaState("outvoted") }]) {
       const world = new World();

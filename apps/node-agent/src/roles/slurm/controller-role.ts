@@ -18,7 +18,7 @@ import {
   majorityDeadlineMs,
   leaseDurationToWrite,
   renewalMs,
-  RETURN_SECONDS,
+  restartLeaseSeconds,
   renewalScope,
   scaledLeaseSeconds,
   type FencingObserved,
@@ -222,13 +222,13 @@ export class ControllerRole {
 
   /** Extends the Lease and the deadline to cover a restart of node-agent. */
   async extendForRestart(kube: SlurmKube, signal: AbortSignal): Promise<void> {
-    const { driver, clock, logger } = this.#options;
+    const { driver, clock, logger, timeouts } = this.#options;
     const desired = this.#desired;
     if (!desired || desired.lease.isReleaseWanted || this.#ranIn !== desired.lease.epoch) return;
     if (renewalScope(await this.#observeFencing(signal), desired, 0) !== "controller") return;
     if (!(await driver.staysUp(signal))) return;
     const requestedAtMs = driver.bootTimeMs();
-    const leaseSeconds = Math.max(RETURN_SECONDS, this.#leaseSeconds(desired));
+    const leaseSeconds = restartLeaseSeconds(desired.leaseSeconds, timeouts);
     await kube.renewController({ wallTimeMs: clock.wallTime(), leaseSeconds }, signal);
     await this.#grant(desired.lease.epoch, requestedAtMs, leaseSeconds, signal);
     logger.info("extended slurmctld's lease to cover the restart of node-agent", { seconds: leaseSeconds });

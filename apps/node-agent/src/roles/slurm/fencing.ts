@@ -70,7 +70,9 @@ export function leaseDurationToWrite(leaseSeconds: number, requestedAtMs: number
  * How long slurmctld keeps running while node-agent restarts. An upgrade restarts it twice, and also bootstrap, which issues its
  * certificate. If the node fails in that time, the failover is that much later.
  */
-export const RETURN_SECONDS = 20;
+export function restartLeaseSeconds(configured: number, timeouts: Timeouts): number {
+  return Math.min(Math.max(configured, timeouts.seconds(20)), LEASE_SECONDS_MAX);
+}
 
 /**
  * slurmctld's deadline without a renewal of the Lease: until then, a majority of the replicas accepts no other leader. A Lease that
