@@ -16,6 +16,7 @@ import {
 import type { CephConnection, CephSend } from "../host.ts";
 import { BUSY_MS, loginAs, type CephNode } from "./node.ts";
 import { takeSnapshot } from "./queries.ts";
+import { TickCheck } from "./tick-check.ts";
 
 const STEADY_MS = 10_000;
 /** The checks before a node stops or leaves need a recent report at any timeout scale. */
@@ -42,6 +43,7 @@ class StabilityTimer {
 export class Leader {
   readonly #node: CephNode;
   readonly #isLeader: () => boolean;
+  readonly #tick: TickCheck;
   readonly #monitors = new StabilityTimer();
   readonly #outdated = new StabilityTimer();
   readonly #laggy = new StabilityTimer();
@@ -56,6 +58,7 @@ export class Leader {
   constructor(node: CephNode, isLeader: () => boolean) {
     this.#node = node;
     this.#isLeader = isLeader;
+    this.#tick = new TickCheck(node);
   }
 
   report(): StorageClusterReport | undefined {
@@ -101,10 +104,11 @@ export class Leader {
 
   /** Resolves to the pause before the next pass, unscaled. */
   async #sync(send: CephSend): Promise<number> {
-    const ceph = await takeSnapshot(send, this.#last?.ceph);
     const { clock, timeouts } = this.#node;
+    const queriedAt = clock.now();
+    const ceph = await takeSnapshot(send, this.#last?.ceph);
     const desired = this.#node.desired();
-    if (!isLedBy(ceph, desired)) {
+    if (!isLedBy(ceph, desired) || (await this.#tick.run(send, ceph.status, queriedAt))) {
       this.#last = undefined;
       return BUSY_MS;
     }

@@ -8,7 +8,9 @@ export const CephStatus = z.object({
       z.string(),
       z.object({ severity: z.string(), summary: z.object({ message: z.string() }), muted: z.boolean() }),
     ),
+    mutes: z.array(z.object({ code: z.string() })).optional(),
   }),
+  election_epoch: z.number().optional(),
   quorum_names: z.array(z.string()),
   pgmap: z.object({
     pgs_by_state: z.array(z.object({ state_name: z.string(), count: z.number() })).default([]),
