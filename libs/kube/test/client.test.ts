@@ -70,6 +70,30 @@ describe("client", () => {
     });
   });
 
+  describe("with a busy server", () => {
+    const status = { code: 429, reason: "TooManyRequests", message: "storage is (re)initializing" };
+    const busy = respondWith(429, status, { "retry-after": "1" });
+
+    it("repeats the request after the delay that the server names", async () => {
+      handler = (request, response) =>
+        (reports.length === 0 ? busy : respondWith(200, { items: [] }))(request, response);
+      expect((await client.list(configMap)).items).to.deep.equal([]);
+      expect(reports.map((report) => report.status)).to.deep.equal([429, 200]);
+    });
+
+    it("reports the server's reason if the delay outlasts the timeout", async () => {
+      handler = respondWith(429, status, { "retry-after": "3600" });
+      const error = await failure(client.list(configMap, { timeoutMs: 1000 }));
+      expect(error).to.include({ status: 429, serverMessage: status.message });
+    });
+
+    it("does not repeat a request without a delay, such as an eviction that a budget forbids", async () => {
+      handler = respondWith(429, status);
+      expect((await failure(get())).status).to.equal(429);
+      expect(reports).to.have.length(1);
+    });
+  });
+
   it("find and when handle a missing object", async () => {
     handler = respondWith(404, { reason: "NotFound", message: "gone" });
     expect(await client.find(configMap, { namespace: "a", name: "b" })).to.equal(undefined);

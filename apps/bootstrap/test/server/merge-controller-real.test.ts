@@ -43,8 +43,6 @@ describe("a cluster that may be merged into another, on a real API server with t
       ]),
     );
     admin = new KubeClient(await connectAs(api, "admin"));
-    // The first list of a custom resource starts its cache, and gets a 429 until that is filled. bootstrap's loop retries, too.
-    await waitFor(() => detectUsage(admin).then(() => true), { what: "the API's caches", timeoutMs: 60_000 });
   });
 
   after(async () => {

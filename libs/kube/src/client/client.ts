@@ -6,6 +6,7 @@ import type { Connection } from "./connection.ts";
 import { Deadline } from "./deadline.ts";
 import { errorOfStatus, KubeError, when } from "./error.ts";
 import { LineSplitter } from "./lines.ts";
+import { retryWhileBusy } from "./retry.ts";
 import { type HttpCall, type HttpResponse, type HttpTransport, Transport } from "./transport.ts";
 
 export interface CallOptions {
@@ -244,7 +245,8 @@ export class KubeClient implements Disposable {
   async request<T>(operation: string, call: HttpCall, options: CallOptions = {}): Promise<T> {
     using deadline = new Deadline(options.signal, this.#timeoutMs(options));
     try {
-      const response = await this.#open(operation, call, deadline.signal);
+      const open = (): Promise<HttpResponse> => this.#open(operation, call, deadline.signal);
+      const response = await retryWhileBusy(open, deadline.signal);
       const text = (await buffer(response)).toString("utf8");
       const isJson = response.headers["content-type"]?.startsWith("application/json") ?? false;
       return (isJson ? JSON.parse(text) : text) as T;
