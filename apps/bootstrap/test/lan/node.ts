@@ -51,9 +51,17 @@ export class Node {
     return ip("netns", "exec", this.host.namespace, ...command.split(" "), ...args);
   }
 
-  async start(all: readonly Node[]): Promise<void> {
+  /**
+   * All addresses come first. A handshake for a missing one would wait for ARP, and arrive just as that node sends its own. Handshakes
+   * that cross can stall wireguard-go for 15 seconds.
+   */
+  static async startAll(all: readonly Node[]): Promise<void> {
+    for (const node of all) await node.run(`ip address add ${node.address}/24 dev eth0`);
+    for (const node of all) await node.#start(all);
+  }
+
+  async #start(all: readonly Node[]): Promise<void> {
     const { namespace, device } = this.host;
-    await this.run(`ip address add ${this.address}/24 dev eth0`);
     const own = { addressPlan, selfIndex: this.index };
     const peers = all.map(({ index, key, address }) => ({
       index,

@@ -31,7 +31,7 @@ describe("connections to a member's LAN address", function () {
     lan = await Lan.open(3, await buildWireGuardGo());
     const nodes = lan.machines.map((host, at) => new Node(host, at + 1));
     [a, b, old] = nodes as [Node, Node, Node];
-    for (const node of nodes) await node.start(nodes);
+    await Node.startAll(nodes);
     expect(await a.call("10.86.0.2", PORTS.wildcard)).to.equal("10.86.0.1");
   });
 
