@@ -53,7 +53,7 @@ export class Node {
 
   /**
    * All addresses come first. A handshake for a missing one would wait for ARP, and arrive just as that node sends its own. Handshakes
-   * that cross can stall wireguard-go for 15 seconds.
+   * that cross stall wireguard-go until one is repeated.
    */
   static async startAll(all: readonly Node[]): Promise<void> {
     for (const node of all) await node.run(`ip address add ${node.address}/24 dev eth0`);

@@ -1,6 +1,6 @@
 /**
- * A monitor of Ceph 18 whose very first election times out can cancel its own periodic tick, through a stale timer pointer. It still
- * responds and can lead, but then never replaces a dead MDS or manager, and never renews the daemons' keys. A restart repairs it.
+ * A monitor of Ceph 18 can lose its periodic tick, probably through a stale timer pointer when its very first election times out. It
+ * still responds and can lead, but never replaces a dead MDS or manager, and never renews the daemons' keys. A restart repairs it.
  */
 import { cephCommand, type CephStatus } from "@cluster-os/storage";
 import type { CephSend } from "../host.ts";
