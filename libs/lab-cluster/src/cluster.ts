@@ -266,7 +266,8 @@ export class Cluster {
       } catch (error) {
         const message = describeError(error);
         if (!isTransient(message) || performance.now() >= deadline) throw error;
-        if (!isRepeat) console.error(`        (retrying after: ${message.trim().split("\n").at(-1)})`);
+        const reason = message.split("\n").findLast(isTransient) ?? message;
+        if (!isRepeat) console.error(`        (retrying after: ${reason.trim()})`);
       }
       await delay(pauseMs);
     }
