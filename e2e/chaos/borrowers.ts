@@ -6,7 +6,7 @@ import { MINUTE_MS, waitForValue } from "../support/scenario.ts";
 import { scaled } from "./deadline.ts";
 import { onMachine } from "../support/slurm.ts";
 import { countBorrowers, loanViolations } from "./loan-invariants.ts";
-import { log } from "./log.ts";
+import { log, withProgress } from "./log.ts";
 import {
   BORROWER_LABEL,
   LIST_JOBS,
@@ -114,7 +114,7 @@ function converge(required: readonly string[]): Promise<number> {
     if (found.length > 0) throw new Error(found.join("; "));
     return countBorrowers(pool);
   };
-  return waitFor(check, {
+  return waitFor(withProgress(check), {
     what: "the loans to converge",
     timeoutMs: scaled(CONVERGENCE_MS),
     everyMs: scaled(5_000),

@@ -30,6 +30,8 @@ import { NAMESPACE, Writer } from "./writer.ts";
 
 /** Short enough that a worker replaces a failed server in some rounds. */
 const GRACE = "40s";
+/** One slow round must not pass as a whole run. On guests, the second round cuts the power of all nodes. */
+const MIN_ROUNDS = 2;
 
 interface RunOptions {
   readonly seed: number;
@@ -114,7 +116,7 @@ async function runRounds(lab: Lab, { seed, nodes, minutes }: RunOptions): Promis
       const result = await runRound(round, context);
       rounds.push(result);
       if (result.violations.length > 0) return { rounds };
-      if (performance.now() > untilMs) break;
+      if (rounds.length >= MIN_ROUNDS && performance.now() > untilMs) break;
     }
   } finally {
     stopping.abort();

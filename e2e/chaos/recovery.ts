@@ -4,6 +4,7 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { MINUTE_MS } from "../support/scenario.ts";
 import { scaled } from "./deadline.ts";
 import { findProblem } from "./invariants.ts";
+import { withProgress } from "./log.ts";
 
 export const RECOVERY_TIMEOUT_MS = 12 * MINUTE_MS;
 /** Each check starts a dozen processes, which take CPU time from the recovery. */
@@ -20,7 +21,7 @@ export function waitForRecovery(lab: Lab): Promise<number> {
     if (since !== undefined && checkedAt - since >= STEADY_MS) return since;
     throw new Error(problem ?? `it has been healthy for less than ${STEADY_MS / 1000} s`);
   };
-  return waitFor(check, {
+  return waitFor(withProgress(check), {
     what: "a healthy cluster",
     timeoutMs: scaled(RECOVERY_TIMEOUT_MS),
     everyMs: scaled(POLL_MS),

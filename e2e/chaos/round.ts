@@ -11,7 +11,7 @@ import type { HomeWriter } from "./home-writer.ts";
 import { violations, type Identity } from "./invariants.ts";
 import type { JobOutputs } from "./job-outputs.ts";
 import { submitHeldJob } from "./jobs.ts";
-import { log } from "./log.ts";
+import { log, withProgress } from "./log.ts";
 import { POLL_MS, RECOVERY_TIMEOUT_MS, waitForRecovery } from "./recovery.ts";
 import type { RoundResult } from "./report.ts";
 import { describeFault, isTargeted, type Round } from "./schedule.ts";
@@ -93,7 +93,7 @@ async function runSteps(round: Round, context: RoundContext, progress: Progress)
     timeoutMs: scaled(5 * MINUTE_MS),
     everyMs: scaled(POLL_MS),
   };
-  progress.violations.push(...(await waitFor(check, options)));
+  progress.violations.push(...(await waitFor(withProgress(check), options)));
   progress.violations.push(...(await home.violations(round.number)));
   if (outputs) progress.violations.push(...(await outputs.violations(await machineAt(1))));
   progress.jobs = { durable: jobs.length, completed: outputs ? targets.length : 0 };
