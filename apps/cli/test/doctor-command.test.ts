@@ -97,6 +97,23 @@ describe("cluster-os doctor", () => {
     });
   });
 
+  it("gives advice about each end of support, and still exits with 0", async () => {
+    const nowMs = Date.parse("2028-04-01");
+    const localHost = machine(1);
+    const status = nodeStatus(1);
+    for (const peer of status.mesh?.peers ?? []) peer.lastHandshakeMs = nowMs;
+    localHost.response = status;
+    localHost.outputs.set("/usr/lib/cluster-os/bin/node --version", "v24.21.0\n");
+    localHost.outputs.set("cat /usr/lib/cluster-os/kubernetes/running/version", "v1.37.3\n");
+    const { exitCode, stdout } = await type("doctor -o json", { localHost, nowMs });
+    expect(exitCode).to.equal(0);
+    const [report] = DoctorReport.parse(JSON.parse(stdout));
+    expect(report?.advice?.map(({ kind, what, remedy }) => `${kind}: ${what}; ${remedy}`)).to.deep.equal([
+      "end-of-support: support for Kubernetes 1.37 and its etcd ended on 2027-10-28; run `cluster-os upgrade kubernetes FILE.deb` with the package of the next minor version",
+      "end-of-support: support for Node.js 24 ends on 2028-04-30; upgrade to a Cluster-OS release with a newer Node.js",
+    ]);
+  });
+
   it("distinguishes a path that passes only small packets from one that passes none", async () => {
     const peers = ["b", "c", "d", "e"].map((name, index) => ({
       name: `n-${name}`,

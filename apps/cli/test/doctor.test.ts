@@ -671,7 +671,7 @@ describe("doctor finds", () => {
     // Advice is not a diagnosis: see storage.test.ts.
     proven.add("fixed-job-share");
     // These have test files of their own.
-    proven.add("gpu-without-driver").add("jobs-not-confined");
+    proven.add("gpu-without-driver").add("jobs-not-confined").add("end-of-support");
     proven.add("load-balancers-off").add("network-policies-off").add("network-policies-not-enforced");
     expect([...proven].sort()).to.deep.equal(Object.keys(CATALOGUE).sort());
   });

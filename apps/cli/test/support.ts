@@ -288,12 +288,14 @@ export async function type(
     localHost = absent(),
     isTerminal = false,
     secondsPerClockRead = 1,
+    nowMs = NOW_MS,
     confirm = () => Promise.resolve(false),
   }: {
     lab?: LabControl;
     localHost?: Host;
     isTerminal?: boolean;
     secondsPerClockRead?: number;
+    nowMs?: number;
     confirm?: (question: string) => Promise<boolean>;
   } = {},
 ): Promise<CommandResult> {
@@ -314,7 +316,7 @@ export async function type(
     localHost,
     readFile: readFileStart,
     confirm,
-    clock: { now: () => (seconds += secondsPerClockRead) * 1000, wallTime: () => NOW_MS },
+    clock: { now: () => (seconds += secondsPerClockRead) * 1000, wallTime: () => nowMs },
     rng: seededRng(7),
     pollMs: 1,
   };

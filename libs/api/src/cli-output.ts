@@ -123,7 +123,9 @@ export const DoctorReportEntry = z.object({
   advice: z
     .array(DoctorFinding)
     .optional()
-    .describe("Better settings that the cluster can opt in to. They do not affect the exit code."),
+    .describe(
+      "Ends of support, and better settings that the cluster can opt in to. They do not affect the exit code.",
+    ),
   unread: z.array(z.string()).describe("What could not be checked."),
 });
 

@@ -2,6 +2,7 @@ import type { ClusterStatus } from "@cluster-os/api";
 import { CommandError } from "@cluster-os/std";
 import { pickBestInformed } from "../cluster/best-informed.ts";
 import type { Context } from "../cluster/context.ts";
+import { describeSupport } from "../cluster/end-of-support.ts";
 import { describeOverview } from "../cluster/overview.ts";
 import { findSite, observe, type Site } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
@@ -42,6 +43,8 @@ export const status: Command = command({
     if (jupyter !== "") context.stdout.write(`\n${jupyter}`);
     const overview = await describeOverview(pickBestInformed(site.hosts, seen), context.clock.wallTime());
     if (overview !== "") context.stdout.write(`\n${overview}`);
+    const support = await describeSupport(pickBestInformed(site.hosts, seen), context.clock.wallTime());
+    if (support !== "") context.stdout.write(`\n${support}`);
   },
 });
 

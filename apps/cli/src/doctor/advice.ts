@@ -1,3 +1,5 @@
+import { supportWarnings } from "@cluster-os/api/end-of-support";
+import { SUPPORT_REMEDIES } from "../cluster/end-of-support.ts";
 import { finding, type Finding } from "./catalogue.ts";
 import { adviseAddons } from "./checks/addons.ts";
 import { adviseConfinement } from "./checks/confinement.ts";
@@ -7,9 +9,17 @@ import type { HostFacts } from "./facts.ts";
 /** The percentage that the API server stored as a default in clusters of version 0.1.0. */
 const FIXED_SHARE = 75;
 
-/** Better defaults that an upgraded cluster can opt in to. They are not faults, and do not change doctor's exit code. */
+/** Ends of support, and better defaults that a cluster can opt in to. They are not faults, and do not change doctor's exit code. */
 export function advise(facts: HostFacts): readonly Finding[] {
-  return [adviseJobShare, adviseConfinement, adviseGpus, adviseAddons].flatMap((check) => check(facts));
+  return [adviseSupport, adviseJobShare, adviseConfinement, adviseGpus, adviseAddons].flatMap((check) =>
+    check(facts),
+  );
+}
+
+function adviseSupport({ versions = {}, nowMs }: HostFacts): readonly Finding[] {
+  return supportWarnings(versions, nowMs).map(({ component, message }) =>
+    finding("end-of-support", message, { remedy: SUPPORT_REMEDIES[component] }),
+  );
 }
 
 function adviseJobShare({ jobShare }: HostFacts): readonly Finding[] {

@@ -328,6 +328,12 @@ export const CATALOGUE = {
       "small nodes have little room for pods and none for the system, whereas the default split reserves the system's needs first",
     remedy: `while no jobs run: \`cluster-os kubectl patch slurmcluster default --type=merge --patch '{"spec":{"resources":{"cpuPercent":null,"memoryPercent":null}}}'\``,
   },
+  "end-of-support": {
+    severity: "warning",
+    means: "a version keeps running after its end of support, but gets no more regular security fixes",
+    remedy:
+      "for Kubernetes and etcd, run `cluster-os upgrade kubernetes` with a newer package; for Node.js and Debian, move to a newer Cluster-OS release",
+  },
   other: {
     severity: "warning",
     means: "bootstrap reports a problem that has no finding of its own",

@@ -7,6 +7,7 @@ import type {
   SharedFilesystemObject,
   StorageNodeStatus,
 } from "@cluster-os/api";
+import type { Versions } from "@cluster-os/api/end-of-support";
 import type { PathProbeResult } from "@cluster-os/mesh";
 import type { ClockObserved } from "@cluster-os/time";
 import type { EnvironmentFacts } from "../cluster/environments.ts";
@@ -164,6 +165,8 @@ export interface HostFacts {
   /** `spec.resources` of the SlurmCluster. Only a server can read it. */
   readonly jobShare?:
     { readonly cpuPercent?: number | undefined; readonly memoryPercent?: number | undefined } | undefined;
+  /** The versions that this node runs. */
+  readonly versions?: Versions;
   /** Unix milliseconds. */
   readonly nowMs: number;
 }

@@ -3,6 +3,7 @@ import type { ClusterStatus } from "@cluster-os/api";
 import { delay } from "@cluster-os/std/drivers";
 import { parseTracking } from "@cluster-os/time";
 import { isMember } from "../cluster/best-informed.ts";
+import { readRunningVersions } from "../cluster/end-of-support.ts";
 import type { Host } from "../cluster/hosts.ts";
 import { kubeletKubeconfig } from "../cluster/kubectl.ts";
 import { readFrom } from "../cluster/read.ts";
@@ -81,6 +82,7 @@ export async function gatherFacts(host: Host, { nowMs, retryMs }: GatherOptions)
     api,
     ...(await workspace),
     slurmHealth: await readSlurmHealth(host),
+    versions: await readRunningVersions(host),
     nowMs,
   };
 }
