@@ -3,6 +3,7 @@ import { join, resolve } from "node:path";
 import { execa, ExecaError } from "execa";
 import { REPOSITORY } from "../deb/args.ts";
 import { ReleaseError } from "./error.ts";
+import { pinWarnings, readPins } from "./pins.ts";
 import { release } from "./release.ts";
 import { CHECKSUMS, fingerprintOf, VERIFY_ARGUMENTS } from "./sign.ts";
 
@@ -30,6 +31,7 @@ try {
   delete process.env["SIGNING_KEY"];
   const fingerprint = signingKey === undefined ? undefined : await fingerprintOf(signingKey);
   const debian = process.env["DEBIAN"] === "1";
+  const warnings = pinWarnings(readPins(REPOSITORY), Date.now());
   await release({
     repository: REPOSITORY,
     name,
@@ -45,6 +47,7 @@ try {
       ? "It is not signed. To sign it: make release SIGNING_KEY=FILE"
       : `  ssh-keygen ${VERIFY_ARGUMENTS.join(" ")} < ${CHECKSUMS}\nIt is signed with the key ${fingerprint}.`,
   );
+  for (const warning of warnings) console.warn(warning);
 } catch (error) {
   console.error(describe(error));
   console.error(`dist/${name} was not changed.`);
