@@ -73,7 +73,7 @@ image: node ## Build a node's disk images: dist/cluster-os-node.qcow2, .raw and 
 usb: check-host check-config node ## Build the installer stick and ISO in dist/, with CONFIG=<file> as their cluster-os.yaml (as root)
 	@tools/disk-image/build.sh usb "$$CONFIG"
 
-release: node_modules ## Collect packages, images, installer, upgrade bundle (DEBIAN=1: with Debian updates), checksums and SBOM; SIGNING_KEY=<file> signs them
+release: node_modules ## Collect packages, images, installer, upgrade bundle (DEBIAN=1: with Debian updates), checksums and SBOM; ALL_KUBERNETES=1 adds every Kubernetes version; SIGNING_KEY=<file> signs them
 	node tools/release/main.ts
 
 release-check-tag: node_modules ## Check that this checkout is the release TAG=v<version>
@@ -142,7 +142,7 @@ test-compat: deps ## Upgrade a cluster of each release to this checkout, node by
 test-long: deps ## Run the long scenarios
 	node tools/run-tests/main.ts builds scenarios:long
 
-test-upgrade: deps ## Upgrade Kubernetes from one minor version to the next on real machines
+test-upgrade: deps ## Upgrade Kubernetes through every minor version, and join nodes with another version
 	node tools/run-tests/main.ts builds scenarios:upgrade
 
 test-chaos: NODES =

@@ -3,12 +3,12 @@ import { join, resolve } from "node:path";
 import { execa, ExecaError } from "execa";
 import { REPOSITORY } from "../deb/args.ts";
 import { ReleaseError } from "./error.ts";
-import { pinWarnings, readPins } from "./pins.ts";
+import { otherKubernetesMinors, pinWarnings, readPins } from "./pins.ts";
 import { release } from "./release.ts";
 import { CHECKSUMS, fingerprintOf, VERIFY_ARGUMENTS } from "./sign.ts";
 
 if (process.argv.length > 2) {
-  console.error("usage: [DEBIAN=1] [SIGNING_KEY=FILE] node tools/release/main.ts");
+  console.error("usage: [DEBIAN=1] [ALL_KUBERNETES=1] [SIGNING_KEY=FILE] node tools/release/main.ts");
   process.exit(2);
 }
 
@@ -37,7 +37,11 @@ try {
     name,
     signingKey,
     debian,
-    buildPackages,
+    buildPackages: async (...args) => void (await buildPackages(...args)),
+    kubernetes: {
+      minors: process.env["ALL_KUBERNETES"] === "1" ? otherKubernetesMinors(REPOSITORY) : [],
+      build: (minor, ...rest) => buildPackages([`--kubernetes=${minor}`, "cluster-os-kubernetes"], ...rest),
+    },
     log: console.log,
     signal: stop.signal,
   });
@@ -54,14 +58,15 @@ try {
   process.exitCode = 1;
 }
 
-/** Packages are cached by their inputs, so this takes seconds if they are up to date. */
-async function buildPackages(names: readonly string[], out: string, architecture: string): Promise<void> {
+/** Packages are cached by their inputs, so this takes seconds if they are up to date. Returns their paths, one per line. */
+async function buildPackages(names: readonly string[], out: string, architecture: string): Promise<string> {
   const args = [join(REPOSITORY, "tools/deb/build.ts"), "--out", out, ...names];
-  await execa(process.execPath, args, {
+  const { stdout } = await execa(process.execPath, args, {
     cwd: REPOSITORY,
     env: { CLUSTER_OS_ARCH: architecture },
     cancelSignal: stop.signal,
   });
+  return stdout;
 }
 
 function describe(error: unknown): unknown {

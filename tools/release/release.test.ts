@@ -73,6 +73,23 @@ describe("a release", function () {
     return (error as Error).message;
   };
 
+  it("has the packages of other Kubernetes versions beside the bundle, if asked", async () => {
+    const nameOf = (minor: string) => `cluster-os-kubernetes_1.2.3+k${minor.slice(1)}.0_amd64.deb`;
+    const build = async (minor: string, out: string) => {
+      cpSync(dist("cluster-os-kubernetes_1.2.3_amd64.deb"), join(out, nameOf(minor)));
+      return join(out, nameOf(minor));
+    };
+    const minors = ["v1.35", "v1.36"];
+    await run({ kubernetes: { minors, build } });
+    const checked = await execa("sha256sum", ["--check", "--strict", "SHA256SUMS"], { cwd: dist("release") });
+    const sbom = JSON.parse(readFileSync(dist("release", SBOM), "utf8")) as Sbom;
+    for (const name of minors.map(nameOf)) {
+      expect(checked.stdout).to.include(`${name}: OK`);
+      expect(sbom.dependencies.find(({ ref }) => ref === name)?.dependsOn.join()).to.include("pkg:golang/");
+      expect((await execa("tar", ["--list", "--file", dist("release", BUNDLE)])).stdout).to.not.include(name);
+    }
+  });
+
   it("has every output, checksums, and an SBOM that the official schema accepts", async () => {
     await run();
     expect(readdirSync(dist("release"))).to.have.members([

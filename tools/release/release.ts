@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { chmod, link, mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { ExecaError } from "execa";
 import { writeBundle } from "./bundle.ts";
 import { downloadDebianUpdates } from "./debian-updates.ts";
@@ -27,6 +27,12 @@ export interface ReleaseOptions {
   readonly debian?: boolean;
   /** Builds these packages from the current source into the directory `out`. */
   readonly buildPackages: (names: readonly string[], out: string, architecture: string) => Promise<void>;
+  /** Further Kubernetes minor versions, such as "v1.35", whose packages go beside the bundle. */
+  readonly kubernetes?: {
+    readonly minors: readonly string[];
+    /** Builds one package into the directory `out`, and returns its path. */
+    readonly build: (minor: string, out: string, architecture: string) => Promise<string>;
+  };
   readonly log: (line: string) => void;
   /** Stops the run before its next step. */
   readonly signal?: AbortSignal;
@@ -80,6 +86,7 @@ export async function release(options: ReleaseOptions): Promise<void> {
     const contents = [
       ...checked.flatMap((one) => one.contents),
       ...(await addBundles(run, version, checked)),
+      ...(await addKubernetesPackages(run, variants)),
     ];
     await step("Writing the SBOM, the list of sources and the checksums", async () => {
       const artifacts: Artifact[] = [];
@@ -127,6 +134,28 @@ async function addBundles(
   for (const one of variants)
     bundles.push(await addBundle(run, `${stem}-${one.architecture}.bundle`, [one], true));
   return bundles;
+}
+
+async function addKubernetesPackages(
+  { draft, step, kubernetes }: Run,
+  variants: readonly Variant[],
+): Promise<Contents[]> {
+  if (!kubernetes) return [];
+  const contents: Contents[] = [];
+  for (const { architecture } of variants)
+    for (const minor of kubernetes.minors) {
+      const { file, components } = await step(
+        `Building Kubernetes ${minor} for ${architecture}`,
+        async (scratch) => {
+          const built = await kubernetes.build(minor, scratch, architecture);
+          const deb = join(draft, basename(built));
+          await rename(built, deb);
+          return readPackage(deb, scratch);
+        },
+      );
+      contents.push({ name: file, components, includes: [] });
+    }
+  return contents;
 }
 
 function addBundle(
