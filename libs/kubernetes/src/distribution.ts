@@ -73,6 +73,8 @@ export interface EtcdMemberStatus {
   readonly address: string;
   /** Whether the member responded to a status request within a second. */
   readonly healthy: boolean;
+  /** The version that a healthy member runs, for example "3.6.4". */
+  readonly version?: string;
 }
 
 /** The Kubernetes versions on one node, for example "v1.34.4" (k3s: "v1.34.3+k3s1"). */

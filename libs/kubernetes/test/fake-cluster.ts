@@ -130,7 +130,12 @@ export class FakeCluster {
   #configuration(method: string, body: Record<string, unknown>): HttpsResponse {
     if (method === "PATCH") {
       const { data } = body as { readonly data: { readonly ClusterConfiguration: string } };
-      const written = parse(data.ClusterConfiguration) as { featureGates: Gates; apiServer: unknown };
+      const written = parse(data.ClusterConfiguration) as {
+        kubernetesVersion: string;
+        featureGates: Gates;
+        apiServer: unknown;
+      };
+      this.version = written.kubernetesVersion;
       this.gates = written.featureGates;
       this.apiServer = written.apiServer;
     }

@@ -1,6 +1,6 @@
-import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { linuxHost } from "../src/drivers/index.ts";
 import type { Command, CommandResult, Host, HttpsRequest, HttpsResponse } from "../src/drivers/index.ts";
 import { K3S, K3S_UNITS, K3S_VERSION } from "../src/k3s-settings.ts";
@@ -43,6 +43,8 @@ export class FakeK3sHost implements Host, FakeK3sNode {
     this.name = name;
     this.address = address;
     cluster.hosts.set(address, this);
+    mkdirSync(dirname(join(this.root, K3S.version)), { recursive: true });
+    writeFileSync(join(this.root, K3S.version), `${K3S_VERSION}\n`);
   }
 
   get memberName(): string {

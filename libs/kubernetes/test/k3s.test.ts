@@ -53,6 +53,7 @@ describe("the steps of the k3s driver", () => {
       await traceOf(host(2), () => on(2).resume(placement(2, [1, 2]), signal)),
     );
     await host(2).writeFile(K3S.version, "v1.35.4+k3s1\n", 0o644);
+    expect((await on(2).versions()).kubelet).to.equal(host(2).release);
     expectGolden(
       "steps/k3s-upgrade.txt",
       await traceOf(host(2), () => on(2).upgrade("control-plane", signal)),
@@ -64,6 +65,7 @@ describe("the steps of the k3s driver", () => {
       await traceOf(host(2), () => on(2).withdraw([server(1), server(2)], signal)),
     );
     expectGolden("steps/k3s-reset.txt", await traceOf(host(2), () => on(2).reset(signal)));
+    expect((await on(2).versions()).kubelet).to.equal(undefined);
   });
 
   it("put no secret on a command line or in a file that other users can read", async () => {

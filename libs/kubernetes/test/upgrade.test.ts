@@ -1,6 +1,7 @@
 import { seededRng, silentLogger } from "@cluster-os/std";
 import { expect } from "chai";
 import { kubeadmDistribution } from "../src/drivers/index.ts";
+import { upgradeRestoredObjects } from "../src/drivers/kubeadm/cluster-objects.ts";
 import type { Distribution, UpgradeComponent } from "../src/index.ts";
 import { PATHS } from "../src/settings.ts";
 import { FakeCluster } from "./fake-cluster.ts";
@@ -108,6 +109,36 @@ describe("an upgrade with the kubeadm driver", () => {
     const versions = await Promise.all(nodes.map(({ open }) => open().versions()));
     const server = { installed: NEW, controlPlane: NEW, kubelet: NEW };
     expect(versions).to.deep.equal([server, server, { ...server, controlPlane: undefined }]);
+  });
+
+  it("lets a node with cgroup v1 pass kubeadm's preflight checks, which reject it from 1.35 on", async () => {
+    const { nodes } = await cluster();
+    const [first, , worker] = nodes as [TestNode, TestNode, TestNode];
+    const ignoredBy = async (cgroupVersion: 1 | 2) => {
+      await worker.open().reset(signal);
+      install(worker);
+      worker.host.facts = { ...worker.host.facts, cgroupVersion };
+      const credentials = await first.open().credentials("worker", signal);
+      await worker.open().joinWorker({ ...placement(3, [1, 2]), credentials }, signal);
+      return worker.host.commands.flatMap(({ args }) => args).filter((arg) => arg.startsWith("--ignore"));
+    };
+    expect(await ignoredBy(1)).to.deep.equal(["--ignore-preflight-errors=SystemVerification"]);
+    expect(await ignoredBy(2)).to.deep.equal([]);
+  });
+
+  it("upgrades kubeadm's objects in a restored snapshot of an older version, and only those", async () => {
+    const { cluster: fake, nodes } = await cluster();
+    const [first] = nodes as [TestNode];
+    const { version, gates } = fake;
+    const proxy = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy";
+    const binding = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/kubeadm:apiserver-kubelet-client";
+    const context = { host: first.host };
+    await upgradeRestoredObjects(context, version, signal);
+    expect([fake.objects.has(proxy), fake.gates]).to.deep.equal([false, gates]);
+    await upgradeRestoredObjects(context, "v1.37.3", signal);
+    expect([fake.version, fake.gates]).to.deep.equal(["v1.37.3", { NodeLocalCRISocket: true }]);
+    expect(fake.objects.get(proxy)).to.have.nested.property("0.value", "registry.local/kube-proxy:v1.37.3");
+    expect([...fake.objects.keys()].map(decodeURIComponent)).to.include(binding);
   });
 
   it("upgrades only the requested component", async () => {

@@ -72,6 +72,7 @@ async function readEtcd(
       address: addressOf(peerURLs),
       isLearner,
       healthy: statuses[at] !== undefined,
+      ...(statuses[at]?.version !== undefined && { version: statuses[at].version }),
     }));
     const isEtcdFull = statuses.some((status) => status && membersOutOfSpace(status).length > 0);
     const leader = members.find((member) => member.ID === leaderId)?.name;

@@ -22,6 +22,8 @@ export type EtcdMember = z.infer<typeof MemberList>["members"][number];
 export const MemberStatus = z.object({
   header: z.object({ member_id: z.string(), revision: z.string().default("0") }),
   leader: z.string().default("0"),
+  /** For example "3.6.4". */
+  version: z.string().optional(),
   /** The member's own errors, and the alarms of all members: each member reports every alarm. */
   errors: z.array(z.string()).default([]),
   /** The size of the database file, in bytes. */

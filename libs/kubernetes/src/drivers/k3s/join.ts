@@ -17,6 +17,7 @@ import { readServerFile } from "../kubeadm/credentials.ts";
 import { openAdminClient } from "../admin-client.ts";
 import { waitForLocalApiServer } from "../kubeadm/wait-for-local-api-server.ts";
 import { copyAdminAccess, writeToken, newToken, openEtcd, prepareNode } from "./host-setup.ts";
+import { installedVersion } from "../kubeadm/version.ts";
 import { markConfigurationApplied, startK3s, stopK3s } from "./unit.ts";
 import { pollOn, timeoutsOf } from "../host/timeouts.ts";
 
@@ -30,7 +31,7 @@ export async function initServer(
 ): Promise<void> {
   const { host } = context;
   const self = { nodeName: request.nodeName, address: request.meshAddress };
-  await prepareNode(context, { ...request, servers: withServer(request.servers, self) }, signal);
+  await prepareNewNode(context, { ...request, servers: withServer(request.servers, self) }, signal);
   const serverToken = newToken(context);
   // Use the short token format, because the CA whose hash is in the secure format does not exist yet.
   await writeToken(context, K3S.serverToken, serverToken);
@@ -60,7 +61,7 @@ export async function joinServer(
   signal: AbortSignal,
 ): Promise<void> {
   const credentials = k3sServerCredentials(request);
-  await prepareNode(context, request, signal);
+  await prepareNewNode(context, request, signal);
   await becomeServer(context, request, credentials, signal);
 }
 
@@ -70,7 +71,7 @@ export async function joinWorker(
   signal: AbortSignal,
 ): Promise<void> {
   const credentials = workerCredentials(request, "k3s");
-  await prepareNode(context, request, signal);
+  await prepareNewNode(context, request, signal);
   await context.host.writeFile(PATHS.caCertificate, credentials.caCertificate, 0o644);
   await becomeWorker(context, request, secureToken(credentials.caCertificate, credentials.token), signal);
 }
@@ -86,6 +87,20 @@ export async function promote(
   await stopK3s(context, "worker", signal);
   await becomeServer(context, request, credentials, signal);
   await context.host.remove(K3S.joinToken);
+}
+
+/** Also records the version that is about to run, because the installed one changes earlier in an upgrade. */
+async function prepareNewNode(
+  context: Context,
+  placement: NodePlacement,
+  signal: AbortSignal,
+): Promise<void> {
+  await prepareNode(context, placement, signal);
+  await context.host.writeFile(
+    K3S.runningVersion,
+    `${await installedVersion(context, K3S.version)}\n`,
+    0o644,
+  );
 }
 
 /** Starts k3s as an agent. The token authenticates its first request, and its certificate all later ones. */

@@ -42,6 +42,7 @@ export async function reset(context: Context, signal: AbortSignal): Promise<void
     ...STATE_DIRECTORIES,
   ])
     await host.empty(directory);
+  await host.remove(K3S.runningVersion);
   await attempt(context, "ip", ["link", "delete", "cni0"], signal);
   await removePlacement(context, signal);
 }

@@ -8,6 +8,7 @@ import type {
 } from "../../distribution.ts";
 import { kubeadmServerCredentials, workerCredentials } from "../../plan/credentials.ts";
 import { withServer } from "../../plan/etcd.ts";
+import { compareVersions } from "../../plan/versions.ts";
 import { renderDiscoveryKubeconfig } from "../../render/discovery.ts";
 import { renderInitConfiguration, renderJoinConfiguration } from "../../render/kubeadm.ts";
 import { renderSecretsEncryption } from "../../render/secrets.ts";
@@ -34,6 +35,7 @@ export async function initServer(
   const { host, rng } = context;
   const self = { nodeName: request.nodeName, address: request.meshAddress };
   await prepareNode(context, { ...request, servers: withServer(request.servers, self) }, signal);
+  const preflight = await preflightArgs(context);
   await host.writeFile(PATHS.secretsEncryption, renderSecretsEncryption(toBase64(rng.bytes(32))), 0o600);
   await withSecretFile(
     context,
@@ -48,7 +50,7 @@ export async function initServer(
     (path) =>
       runConcurrently(
         signal,
-        (both) => kubeadm(context, "init", ["init", "--config", path], both),
+        (both) => kubeadm(context, "init", ["init", "--config", path, ...preflight], both),
         (both) => registerEarly(context, request, path, both),
       ),
   );
@@ -156,14 +158,22 @@ async function kubeadmJoin(
 ): Promise<void> {
   const { token, caCertificate } = credentials;
   const server = credentials.role === "server" ? credentials : undefined;
+  const preflight = await preflightArgs(context);
   await withSecretFile(context, "discovery.conf", renderDiscoveryKubeconfig(caCertificate), (discovery) =>
     withSecretFile(
       context,
       "join.yaml",
       renderJoinConfiguration(placement, token, discovery, server, timeoutsOf(context.host)),
-      (path) => kubeadm(context, operation, ["join", "--config", path, ...args], signal),
+      (path) => kubeadm(context, operation, ["join", "--config", path, ...args, ...preflight], signal),
     ),
   );
+}
+
+/** Since Kubernetes 1.35, kubeadm rejects a host with cgroup v1, although the kubelet is configured to allow it. */
+async function preflightArgs(context: Context): Promise<readonly string[]> {
+  const isStrict = compareVersions(await installedVersion(context), "v1.35.0") >= 0;
+  const isRejected = isStrict && (await context.host.inspect()).cgroupVersion === 1;
+  return isRejected ? ["--ignore-preflight-errors=SystemVerification"] : [];
 }
 
 /** Prepares the runtime and the host concurrently. They are independent, and the image import may still be running. */

@@ -10,6 +10,9 @@ import { readPlacement } from "./host-setup.ts";
 import { recoverLocalData } from "../etcd/local-data.ts";
 import { waitForLocalApiServer } from "./wait-for-local-api-server.ts";
 import { moveToArchive } from "./archive.ts";
+import { pollOn } from "../host/timeouts.ts";
+import { upgradeRestoredObjects } from "./cluster-objects.ts";
+import { readVersions } from "./upgrade.ts";
 import { replaceManifest, stopControlPlane } from "./static-pods.ts";
 
 const WORK = `${STATE_DIRECTORY}/restore`;
@@ -21,6 +24,7 @@ const RESTORED = `${WORK}/restored`;
 const ID = `${WORK}/id`;
 /** Allows for copying several hundred megabytes on a slow disk. */
 const COPY_TIMEOUT_MS = 300_000;
+const UPGRADE_TIMEOUT_MS = 60_000;
 
 /**
  * Recreates etcd with this node as its only member, from its own data or from a snapshot, and restarts the control plane. The
@@ -57,12 +61,37 @@ export async function restore(
       case "start":
         await restoreManifests(context, signal);
         await waitForLocalApiServer(context, placement, signal);
+        await upgradeSnapshot(context, source, signal);
         // The remaining files mark the restore as complete.
         for (const path of [SAVED_MANIFESTS, SOURCE]) await context.host.remove(path);
         return;
       default:
         kind satisfies never;
     }
+  }
+}
+
+/** A failure only prevents further joins, so it must not keep the administrator from the restored API. */
+async function upgradeSnapshot(context: Context, source: RestoreSource, signal: AbortSignal): Promise<void> {
+  const { controlPlane: version } = await readVersions(context);
+  if (source.kind !== "snapshot" || version === undefined) return;
+  const options = {
+    what: `the snapshot's objects to be upgraded to ${version}`,
+    timeoutMs: UPGRADE_TIMEOUT_MS,
+    everyMs: 1000,
+    signal,
+  };
+  try {
+    await pollOn(
+      context.host,
+      () => upgradeRestoredObjects(context, version, signal).then(() => true),
+      options,
+    );
+  } catch (error) {
+    signal.throwIfAborted();
+    context.logger.warn("nodes may fail to join until the snapshot is restored again", {
+      reason: describeError(error),
+    });
   }
 }
 

@@ -1,16 +1,13 @@
-import { RESOURCES, type KubeClient } from "@cluster-os/kube";
-import { parse } from "yaml";
 import { z } from "zod";
 import type { KubernetesVersions, UpgradeComponent } from "../../distribution.ts";
 import { KubernetesError } from "../../errors.ts";
 import { compareVersions, imageTag } from "../../plan/versions.ts";
-import { migratedConfiguration } from "../../render/migrate-configuration.ts";
 import { renderUpgradeConfiguration } from "../../render/upgrade.ts";
 import { PATHS, UNITS } from "../../settings.ts";
 import { kubeadm, type Context } from "../context.ts";
 import { flush } from "../host/flush.ts";
 import { systemctl } from "../host/programs.ts";
-import { openAdminClient } from "../admin-client.ts";
+import { clusterVersion, migrateConfiguration } from "./cluster-objects.ts";
 import { IMPORT_TIMEOUT_MS, readPlacement, configureKubeadmHost } from "./host-setup.ts";
 import { waitForLocalApiServer } from "./wait-for-local-api-server.ts";
 import { waitForLocalEtcd } from "../etcd/wait-for-local-etcd.ts";
@@ -31,11 +28,6 @@ const KUBEADM_TIMEOUT_MS = 1_300_000;
 
 /** kubeadm's backups of the etcd data and the old manifests. */
 const BACKUPS = `${PATHS.kubernetes}/tmp`;
-
-/** The ConfigMap with kubeadm's cluster-wide configuration. */
-const CONFIGURATION = { namespace: "kube-system", name: "kubeadm-config" };
-const KubeadmConfig = z.object({ data: z.object({ ClusterConfiguration: z.string() }) });
-const ClusterConfiguration = z.object({ kubernetesVersion: z.string() });
 
 /** See {@link Distribution.versions}. */
 export async function readVersions(context: Context): Promise<KubernetesVersions> {
@@ -143,28 +135,4 @@ async function readJournal({ host }: Context): Promise<UpgradeJournal | undefine
 async function manifestVersion({ host }: Context): Promise<string | undefined> {
   const manifest = await host.readFile(`${PATHS.manifests}/kube-apiserver.yaml`);
   return manifest === undefined ? undefined : imageTag(manifest);
-}
-
-/** Returns the cluster's target version from kubeadm's ConfigMap. */
-async function clusterVersion({ host }: Context, signal: AbortSignal): Promise<string> {
-  const api = await openAdminClient(host);
-  return ClusterConfiguration.parse(parse(await readClusterConfiguration(api, signal))).kubernetesVersion;
-}
-
-/**
- * Migrates the ClusterConfiguration before the new kubeadm reads it. The old kubeadm works without the removed feature gates, but
- * a server then takes a few seconds longer to join.
- */
-async function migrateConfiguration({ host }: Context, version: string, signal: AbortSignal): Promise<void> {
-  const api = await openAdminClient(host);
-  const text = migratedConfiguration(await readClusterConfiguration(api, signal), version, timeoutsOf(host));
-  if (text !== undefined)
-    await api.patch(RESOURCES.configMap, CONFIGURATION, { data: { ClusterConfiguration: text } }, { signal });
-}
-
-async function readClusterConfiguration(api: KubeClient, signal: AbortSignal): Promise<string> {
-  const found = await api.find(RESOURCES.configMap, CONFIGURATION, { signal });
-  if (found === undefined)
-    throw new KubernetesError("the cluster has no ConfigMap kube-system/kubeadm-config");
-  return KubeadmConfig.parse(found).data.ClusterConfiguration;
 }
