@@ -4,10 +4,14 @@ import { UpgradeReport } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
 import { execa } from "execa";
 import { kubectlJson, must } from "./cluster-os.ts";
+import { MINUTE_MS, timed } from "./scenario.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 /** The minor version after the one that the machines are installed with. */
 export const NEXT = "v1.35";
+/** The newest minor version, and those between {@link NEXT} and it. */
+export const NEWEST = "v1.37";
+export const STEPS: readonly string[] = [NEXT, "v1.36"];
 
 /** A Kubernetes package and the version that it installs, for example "v1.35.4". */
 export interface KubernetesPackage {
@@ -20,9 +24,9 @@ interface KubeNode {
   readonly status: { readonly nodeInfo: { readonly kubeletVersion: string } };
 }
 
-/** Builds the package of the next version. */
-export async function buildNext(): Promise<KubernetesPackage> {
-  const args = ["--out", join(ROOT, "dist/next"), "--kubernetes", NEXT, "cluster-os-kubernetes"];
+/** Builds the package of a later minor version. */
+export async function buildNext(minor: string = NEXT): Promise<KubernetesPackage> {
+  const args = ["--out", join(ROOT, "dist/next"), "--kubernetes", minor, "cluster-os-kubernetes"];
   const { stdout } = await execa(process.execPath, [join(ROOT, "tools/deb/build.ts"), ...args], {
     stderr: "inherit",
   });
@@ -46,4 +50,20 @@ export async function kubeletVersions(): Promise<ReadonlyMap<string, string>> {
 
 export async function upgradeStatus(): Promise<UpgradeReport> {
   return UpgradeReport.parse(JSON.parse(await must(["upgrade", "status", "-o", "json"])));
+}
+
+/** Waits until kube-proxy runs with this version on `count` nodes. Only the package of that version has its image. */
+export async function waitForKubeProxy(version: string, count: number): Promise<void> {
+  const template =
+    '{range .items[*]}{.spec.containers[0].image} {.status.containerStatuses[0].ready}{"\\n"}{end}';
+  const args = [
+    "get",
+    "pods",
+    "--namespace=kube-system",
+    "--selector=k8s-app=kube-proxy",
+    `--output=jsonpath=${template}`,
+  ];
+  const isRunning = async (): Promise<boolean> =>
+    (await must(["kubectl", ...args])) === `registry.local/kube-proxy:${version} true\n`.repeat(count);
+  await timed(`kube-proxy ${version} runs`, isRunning, 5 * MINUTE_MS);
 }

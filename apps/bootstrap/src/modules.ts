@@ -33,7 +33,7 @@ export async function createModules(context: ModuleContext): Promise<readonly Mo
   const time = add(timeModule(context, { mesh }));
   const { controlPlane, trust, probe } = add(controlPlaneModule(context));
   const { snapshots } = add(snapshotsModule(context, { controlPlane, trust }));
-  const upgrade = add(new UpgradeModule(context, { controlPlane }));
+  const upgrade = add(new UpgradeModule(context, { controlPlane, snapshots }));
   const kubernetes = add(
     new KubernetesModule(context, { mesh, firewall, time, controlPlane, probe, upgrade }),
   );

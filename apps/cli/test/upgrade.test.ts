@@ -44,6 +44,12 @@ describe("cluster-os upgrade", () => {
     );
   });
 
+  it("names the current step and those that follow", async () => {
+    const plan = report({ state: "planned", wanted: "v1.37.3", via: ["v1.35.12", "v1.36.8"] }, "v1.34.4");
+    const { stdout } = await type("upgrade kubernetes new.deb", { lab: none, localHost: serverWith(plan) });
+    expect(stdout).to.include("Kubernetes v1.35.12 (then v1.36.8, v1.37.3): planned, not started\n");
+  });
+
   it("prints only the final result as JSON", async () => {
     const localHost = serverWith(
       report({ what: "asked" }, "v1.34.4"),

@@ -10,12 +10,16 @@ import {
   buildNext,
   copyToMachine,
   kubeletVersions,
-  NEXT,
+  NEWEST,
+  STEPS,
   upgradeStatus,
+  waitForKubeProxy,
+  type KubernetesPackage,
 } from "../../support/kubernetes-upgrade.ts";
 import { machinesByRole, type MachinesByRole } from "../../support/machines.ts";
-import { allReady } from "../../support/nodes.ts";
+import { allReady, etcdVoters, nodeNameOf } from "../../support/nodes.ts";
 import { MINUTE_MS, scenario, tearDownLab, timed } from "../../support/scenario.ts";
+import { SNAPSHOTS } from "../../support/snapshots.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const EXAMPLE = join(ROOT, "docs/examples/greeter.yaml");
@@ -32,36 +36,64 @@ interface Pod {
   };
 }
 
-const cluster = scenario({ nodes: 4, minutes: 40, diskGib: 10 });
+const cluster = scenario({ nodes: 4, minutes: 25, diskGib: 15 });
 
-describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function () {
+describe(`an upgrade of Kubernetes through every minor version to ${NEWEST}`, function () {
   this.timeout(30 * MINUTE_MS);
 
   const { lab } = cluster;
   let machines: MachinesByRole;
   let file = "";
-  /** The version after the upgrade, for example "v1.35.4". */
+  /** The version after the upgrade, for example "v1.37.3". */
   let version = "";
+  let steps: KubernetesPackage[];
+  /** A second worker, which is off during the upgrade. */
+  let absent: Machine;
+  let absentName = "";
+  /** When the upgrade started, as a snapshot's name. */
+  let startedAt = "";
   let earlier: readonly Pod[];
   let writer: Writer;
   /** For each poll that found a component down, the names of the affected machines, joined by spaces. */
   let changing: Set<string>;
 
-  before("four machines boot, and the package of the next version is built", async function () {
-    this.timeout(40 * MINUTE_MS);
-    ({ file, version } = await buildNext());
+  before("five machines boot, and the packages of the later versions are built", async function () {
+    this.timeout(120 * MINUTE_MS);
+    ({ file, version } = await buildNext(NEWEST));
+    steps = [];
+    for (const minor of STEPS) steps.push(await buildNext(minor));
     await cluster.boot();
     machines = await machinesByRole(lab);
     expect(await configuration()).to.include("ControlPlaneKubeletLocalMode");
     await applyExample();
     await timed("pods run", async () => (await pod("greeter")).status.phase === "Running");
     earlier = [await pod("greeter")];
+    absent = await lab.add(await server().run(["cat", "/etc/cluster-os/cluster-os.yaml"]));
+    await timed("a fifth node", () => allReady(5), 3 * MINUTE_MS);
+    absentName = await nodeNameOf(absent.number);
+    await must(["kill", absent.name]);
+    const isOffline = async (): Promise<boolean> =>
+      (await upgradeStatus()).nodes.some(({ isAway }) => isAway);
+    await timed("it is offline", isOffline, 2 * MINUTE_MS);
   });
 
   after(tearDownLab);
 
+  it("names the packages of the steps that are missing", async () => {
+    await copyToMachine(server(), file);
+    const { stderr, exitCode } = await server().exec([
+      "cluster-os",
+      "upgrade",
+      "kubernetes",
+      remotePackage(),
+      "--yes",
+    ]);
+    expect(exitCode).to.equal(1);
+    expect(stderr).to.include(`/root has no cluster-os-kubernetes package of ${STEPS.join(" or ")}`);
+  });
+
   it("shows the plan, and changes nothing", async () => {
-    for (const machine of machines.servers.slice(0, 1)) await copyToMachine(machine, file);
+    for (const step of steps) await copyToMachine(server(), step.file);
     const { stdout, exitCode } = await server().exec([
       "cluster-os",
       "upgrade",
@@ -69,7 +101,8 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
       remotePackage(),
     ]);
     expect(exitCode, stdout).to.equal(0);
-    expect(stdout).to.include(`Kubernetes ${version}: planned, not started`);
+    const [first, ...later] = [...steps.map((step) => step.version), version];
+    expect(stdout).to.include(`Kubernetes ${first} (then ${later.join(", ")}): planned, not started`);
     expect(new Set((await kubeletVersions()).values())).to.not.include(version);
   });
 
@@ -89,6 +122,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
 
   it("upgrades every node, one at a time, servers first", async () => {
     writer = new Writer();
+    startedAt = new Date().toISOString().replace(/[-:]|\.\d+/g, "");
     const order: string[] = [];
     changing = new Set();
     const watching = new AbortController();
@@ -107,7 +141,10 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     await writer.stop();
     console.log(stdout.replaceAll(/^/gm, "        "));
     expect(exitCode, stderr).to.equal(0);
-    expect([...(await kubeletVersions()).values()]).to.deep.equal(Array<string>(4).fill(version));
+    const versions = await kubeletVersions();
+    expect([...versions].filter(([, running]) => running !== version).map(([name]) => name)).to.deep.equal([
+      absentName,
+    ]);
     for (const atOnce of changing) expect(atOnce, "changed at the same time").to.not.include(" ");
     expect(changing, "machines that were seen to change").to.not.be.empty;
     expect(order).to.have.length(4);
@@ -120,6 +157,17 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     expect(written).to.be.above(50);
     // Most of it is kubectl's own time on a host whose cores all four machines share.
     expect(longestGapMs).to.be.below(30_000);
+  });
+
+  it("has taken a snapshot before each step", async () => {
+    expect(await snapshotsSinceStart()).to.have.length.of.at.least(steps.length + 1);
+  });
+
+  it("brings a worker that was off directly to the last version", async () => {
+    await must(["start", absent.name]);
+    const isUpgraded = async (): Promise<boolean> => (await kubeletVersions()).get(absentName) === version;
+    await timed("it is upgraded", isUpgraded, 5 * MINUTE_MS);
+    await waitForKubeProxy(version, 5);
   });
 
   it("does not restart pods", async () => {
@@ -166,7 +214,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
   });
 
   it("leaves all nodes healthy, and the upgrade done", async () => {
-    await timed("all Ready", () => allReady(4));
+    await timed("all Ready", () => allReady(5));
     const { controlPlane } = JSON.parse(await must(["status", "-o", "json"])) as ClusterStatus;
     expect(controlPlane.voters.filter(({ healthy }) => healthy)).to.have.length(3);
     const report = await upgradeStatus();
@@ -175,7 +223,7 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     const auditEntry = new RegExp(`runs Kubernetes ${version}`, "g");
     await timed(
       "the audit log has every node",
-      async () => (await must(["audit"])).match(auditEntry)?.length === 4,
+      async () => (await must(["audit"])).match(auditEntry)?.length === 5,
     );
   });
 
@@ -213,9 +261,35 @@ describe(`an upgrade from one minor version of Kubernetes to ${NEXT}`, function 
     const isServing = async (): Promise<boolean> =>
       (await machine.exec(["pidof", "kube-apiserver"])).exitCode === 0;
     await timed("its API server runs", isServing, 4 * MINUTE_MS);
-    await timed("all Ready", () => allReady(4), 4 * MINUTE_MS);
-    expect([...(await kubeletVersions()).values()]).to.deep.equal(Array<string>(4).fill(version));
+    await timed("all Ready", () => allReady(5), 4 * MINUTE_MS);
+    expect([...(await kubeletVersions()).values()]).to.deep.equal(Array<string>(5).fill(version));
   });
+
+  it("recovers from the snapshot before the first step, and gets three servers again", async () => {
+    const [snapshot = ""] = await snapshotsSinceStart();
+    const [, ...others] = machines.servers;
+    await must(["kubectl", "create", "configmap", "after-the-upgrade"]);
+    for (const { name } of others) await must(["kill", name]);
+    const recover = ["recover", server().name, "--from", snapshot, "--yes"];
+    await timed("the recovery", async () => (await clusterOs(recover)).exitCode === 0, 5 * MINUTE_MS);
+    await timed("three voters", async () => (await etcdVoters(server().number)).length === 3, 8 * MINUTE_MS);
+    for (const { name } of others) await must(["start", name]);
+    await timed("all Ready", () => allReady(5), 5 * MINUTE_MS);
+    await waitForKubeProxy(version, 5);
+    expect((await clusterOs(["kubectl", "get", "configmap", "after-the-upgrade"])).stderr).to.include(
+      "NotFound",
+    );
+    expect((await pod("greeter")).metadata.uid).to.equal(earlier[0]?.metadata.uid);
+    await timed("the restored upgrade is done", async () => (await upgradeStatus()).state === "done");
+    for (const machine of await lab.machines())
+      expect(await machine.run(["cat", "/usr/lib/cluster-os/kubernetes/version"])).to.equal(`${version}\n`);
+  });
+
+  /** The names of the snapshots since the upgrade started, oldest first. With three servers, each has them all. */
+  async function snapshotsSinceStart(): Promise<readonly string[]> {
+    const names = (await server().run(["ls", SNAPSHOTS])).match(/^\d+T\d+Z(?=\.snapshot$)/gm) ?? [];
+    return names.filter((name) => name >= startedAt).sort();
+  }
 
   /** Returns kubeadm's ClusterConfiguration, which all servers share. */
   async function configuration(): Promise<string> {

@@ -615,6 +615,8 @@ export {
   FilePiece,
   IssuedAgentCertificate,
   JoinCredentialsRequest,
+  JoinPackage,
+  JoinPackageRequest,
   PackageDigest,
   PackageRead,
   PEER_API_PORT,

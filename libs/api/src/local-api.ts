@@ -160,8 +160,8 @@ export const LOCAL_API = {
       "nodes are healthy. Requires a ready server, like `revoke`. Without confirmation, this is a dry run.",
     request: UpgradeRequest,
     answer: UpgradeReport,
-    // The package is copied and inspected.
-    timeoutMs: 120_000,
+    // The packages of all steps and architectures are copied and inspected.
+    timeoutMs: 360_000,
   },
   ...RELEASE_ROUTES,
   revoke: {

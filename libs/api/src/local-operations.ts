@@ -56,7 +56,9 @@ export const UpgradeRequest = z.object({
     .string()
     .max(4096)
     .startsWith("/")
-    .describe("Path on this node of the `cluster-os-kubernetes` package with the target version."),
+    .describe(
+      "Path on this node of the `cluster-os-kubernetes` package with the target version. The packages of the minor versions in between must be in the same directory.",
+    ),
   confirmed: z
     .boolean()
     .optional()
@@ -67,6 +69,10 @@ export type UpgradeRequest = z.infer<typeof UpgradeRequest>;
 /** `GET` and `POST /v1/kubernetes-upgrade`: the current and target versions. */
 export const UpgradeReport = z.object({
   wanted: z.string().optional().describe("The target version. Absent if no upgrade was requested."),
+  via: z
+    .array(z.string())
+    .optional()
+    .describe("The versions that still come before the target, starting with the current step."),
   machine: z.string().optional().describe("Name of the node that is being upgraded."),
   state: z
     .enum(["none", "planned", "upgrading", "waiting", "stopped", "done"])

@@ -89,6 +89,27 @@ export const PackageDigest = z.string().regex(/^[0-9a-f]{64}$/);
 export const PackageRead = z.object({ sha256: PackageDigest, offset: FileOffset });
 export type PackageRead = z.infer<typeof PackageRead>;
 
+/** Body of topic `join-package`: before it joins Kubernetes, a node asks a ready server for the cluster's version. */
+export const JoinPackageRequest = z.object({
+  /** The version in the node's package. Empty after an interrupted installation. */
+  version: z.string().max(40),
+  /** Debian's name, for example "amd64". */
+  architecture: z.string().max(16),
+});
+export type JoinPackageRequest = z.infer<typeof JoinPackageRequest>;
+
+/** The cluster's Kubernetes version. If the node has another one, one of the optional fields is set. */
+export const JoinPackage = z.object({
+  version: z.string().max(40),
+  /** The package with that version, which the node can fetch from this server. */
+  sha256: PackageDigest.optional(),
+  /** The server is still building the package. */
+  isPacking: z.boolean().optional(),
+  /** Why this server has no package for the node. */
+  problem: z.string().optional(),
+});
+export type JoinPackage = z.infer<typeof JoinPackage>;
+
 /** Body of topic `kubernetes-upgrade`: the leader instructs a node to upgrade one component. Idempotent. */
 export const UpgradeOrder = z.object({
   /** `package` only installs the package, which does not affect running components. */
@@ -128,5 +149,6 @@ export const PEER_API_REQUESTS = {
   "snapshot-list": SnapshotListRequest,
   "snapshot-read": SnapshotRead,
   "package-read": PackageRead,
+  "join-package": JoinPackageRequest,
   "kubernetes-upgrade": UpgradeOrder,
 } as const;

@@ -41,6 +41,8 @@ export interface KubernetesControllerOptions extends RoleChangeHooks {
   readonly onRestored: (request: RestoreRequest) => Promise<void>;
   /** Whether an operation that issues certificates may start: not while this node's clock is far from the servers' clocks. */
   readonly mayStart: (signal: AbortSignal, isBootstrapping?: boolean) => Promise<boolean>;
+  /** Whether this node has a Kubernetes version with which it can join. If not, it installs the cluster's version. */
+  readonly mayJoin: (signal: AbortSignal) => Promise<boolean>;
   /** Runs after `initServer` with the administrator's access, before any node may join. */
   readonly afterInit: (signal: AbortSignal) => Promise<void>;
   /** node-agent's unit on this node. It reports to Kubernetes, so it runs while the node is part of Kubernetes. */
@@ -204,7 +206,7 @@ export class KubernetesController {
     const { distribution } = this.#options;
     const role = action.kind === "join-server" ? "server" : "worker";
     this.#setState("waiting", action.epoch);
-    if (!(await this.#options.mayStart(signal))) return;
+    if (!(await this.#options.mayStart(signal)) || !(await this.#options.mayJoin(signal))) return;
     // Request them before writing the record, so that a server that has to wait for the lock has not started anything.
     const credentials = await this.#options.requestCredentials(action.from, role, "join", signal);
     if (!credentials) return;

@@ -1,5 +1,5 @@
 import { nextGeneration } from "@cluster-os/admission";
-import type { KubernetesState } from "@cluster-os/api";
+import type { KubernetesState, Problem } from "@cluster-os/api";
 import { parsePortRange } from "@cluster-os/firewall";
 import { directoryChanged, systemUnits } from "@cluster-os/host";
 import {
@@ -125,6 +125,11 @@ export class KubernetesModule implements Module {
     return this.#controller.state;
   }
 
+  /** What keeps this node from joining, and needs an administrator. */
+  get joinProblems(): readonly Problem[] {
+    return this.state === "waiting" ? this.#modules.upgrade.join.problems : [];
+  }
+
   /** The role that this node has in Kubernetes; undefined before it has joined, and during a role change. */
   get settledRole(): Role | undefined {
     return this.#controller.role;
@@ -241,7 +246,7 @@ export class KubernetesModule implements Module {
   #createController(): KubernetesController {
     const { self, view, feed, description, distribution, settings, agent, timeouts, steps, clock, logger } =
       this.#context;
-    const { mesh, time } = this.#modules;
+    const { mesh, time, upgrade } = this.#modules;
     return new KubernetesController({
       distribution,
       record: new OperationRecordFile(settings.operationRecordPath),
@@ -266,6 +271,11 @@ export class KubernetesModule implements Module {
           decidedAt: Math.round(clock.wallTime()),
         }),
       mayStart: (signal, isBootstrapping) => time.clocks.mayStart(signal, isBootstrapping),
+      mayJoin: (signal) =>
+        upgrade.join.mayJoin(
+          view.readyServers(view.epoch.epoch).filter((server) => server !== self),
+          signal,
+        ),
       maintain: (status, signal) => this.#maintain(status, signal),
       afterInit: () => createBaseObjects(distribution, settings.manifestsPath, timeouts),
       agent,

@@ -87,6 +87,7 @@ async function nodeStatus(context: ModuleContext, modules: Dependencies): Promis
     settingsProblem: context.clusterSettings.problem,
     pathProblem: mesh.pathProblem(),
     imageProblems: images.problems,
+    joinProblems: kubernetes.joinProblems,
     undoneNetwork: undoneNetwork?.toString("utf8").trim(),
     addressPlanProblems: addressPlanProblems({
       plan: view.addressPlan,

@@ -189,6 +189,7 @@ export interface NodeReportInput {
   readonly undoneNetwork?: string | undefined;
   readonly addressPlanProblems: readonly Problem[];
   readonly imageProblems?: readonly Problem[];
+  readonly joinProblems?: readonly Problem[];
   /** The timeout scale. */
   readonly timeouts: Timeouts;
 }
@@ -284,6 +285,7 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
       ...(input.stateError === undefined ? [] : [stateProblem(input.stateError)]),
       ...(input.settingsProblem === undefined ? [] : [settingsProblem(input.settingsProblem)]),
       ...(input.imageProblems ?? []),
+      ...(input.joinProblems ?? []),
       ...(input.kubernetes?.isEtcdFull ? [ETCD_PROBLEM] : []),
       ...(input.pathProblem === undefined ? [] : [{ kind: "path-too-narrow", message: input.pathProblem }]),
       ...(input.undoneNetwork ? [{ kind: "network-change-undone", message: input.undoneNetwork }] : []),

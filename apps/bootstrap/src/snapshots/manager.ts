@@ -90,6 +90,10 @@ export class SnapshotManager {
     return this.#snapshots.round(signal);
   }
 
+  take(signal: AbortSignal): Promise<void> {
+    return this.#snapshots.take(signal);
+  }
+
   /** Lists the snapshots of the other live nodes. A node that does not respond in time is listed with none. */
   async listRemote(signal: AbortSignal): Promise<readonly RemoteSnapshots[]> {
     const { peers } = this.#options;

@@ -29,17 +29,36 @@ export class Snapshots {
   readonly #options: SnapshotsOptions;
   /** The replicas that this process has delivered. */
   readonly #replicated = new Set<string>();
+  /** The last call. Calls must not overlap, because they use the same temporary files. */
+  #previous: Promise<unknown> = Promise.resolve();
 
   constructor(options: SnapshotsOptions) {
     this.#options = options;
   }
 
   async round(signal: AbortSignal): Promise<void> {
-    const { store, leads, key, intervalMs, save, clock } = this.#options;
+    const { leads, key, intervalMs } = this.#options;
     const secret = key();
-    if (!leads() || !secret) return;
+    if (leads() && secret) await this.#enqueue(() => this.#takeIfDue(secret, intervalMs(), signal));
+  }
+
+  /** Takes and replicates a snapshot, whatever the schedule says. */
+  async take(signal: AbortSignal): Promise<void> {
+    const secret = this.#options.key();
+    if (!secret) throw new Error("only a server can take a snapshot");
+    await this.#enqueue(() => this.#takeIfDue(secret, 0, signal));
+  }
+
+  #enqueue(task: () => Promise<void>): Promise<void> {
+    const result = this.#previous.then(task);
+    this.#previous = result.catch(() => undefined);
+    return result;
+  }
+
+  async #takeIfDue(secret: Uint8Array, intervalMs: number, signal: AbortSignal): Promise<void> {
+    const { store, save, clock } = this.#options;
     const now = clock.wallTime();
-    if (isSnapshotDue(await store.list(), { now, intervalMs: intervalMs() })) {
+    if (isSnapshotDue(await store.list(), { now, intervalMs })) {
       await store.take(now, secret, (path) => save(path, signal));
       await store.prune(now);
     }

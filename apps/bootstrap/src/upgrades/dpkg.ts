@@ -1,5 +1,5 @@
 /** Queries and runs dpkg. Installations with a rollback are staged by release/installer.ts. */
-import { readFile, rm, statfs } from "node:fs/promises";
+import { mkdir, readFile, rm, statfs, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { systemUnits, tryProgram, type ProgramOptions } from "@cluster-os/host";
 import { describeError, type Timeouts } from "@cluster-os/std";
@@ -10,6 +10,8 @@ const MAX_MESSAGE_LENGTH = 600;
 const VERSION_FIELD = "Kubernetes-Version";
 /** dpkg unpacks several hundred megabytes, which is slow on a USB flash drive. */
 const INSTALL_MS = 300_000;
+/** The unpacked files and two copies of the package, above the gigabyte below which the kubelet evicts pods. */
+const REPACK_BYTES = 2 * 2 ** 30;
 /** dpkg runs in its own unit, so that stopping bootstrap cannot leave a half-installed package. */
 const INSTALL_UNIT = "cluster-os-package-install";
 
@@ -142,6 +144,30 @@ export async function installFile(file: string, timeouts: Timeouts, signal: Abor
   if (exitCode === 0) return;
   const logged = lastLine((await readFileIfExists(log))?.toString("utf8") ?? "");
   throw failure(logged || lastLine(stderr) || `exit code ${exitCode}`);
+}
+
+/** Rebuilds an installed package from its files, in the scratch `directory`. Passes its path to `use`, and deletes it afterwards. */
+export async function withRepacked<Result>(
+  name: string,
+  { directory, timeouts }: { readonly directory: string; readonly timeouts: Timeouts },
+  use: (file: string) => Promise<Result>,
+): Promise<Result> {
+  const remove = (): Promise<void> => rm(directory, { recursive: true, force: true });
+  await remove();
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  try {
+    await requireRoom("/", directory, REPACK_BYTES);
+    // The script works in the directory from which it is called.
+    const script = join(directory, "upgrade-node");
+    await symlink("/usr/lib/cluster-os/libexec/upgrade-node", script);
+    // With a fixed date, every build is the same file, so a store keeps only one.
+    await runIn("/", ["env", "SOURCE_DATE_EPOCH=1767225600", script, "repack", name], {
+      timeoutMs: timeouts.ms(INSTALL_MS),
+    });
+    return await use(join(directory, `previous/${name}.deb`));
+  } finally {
+    await remove();
+  }
 }
 
 function lastLine(text: string): string {

@@ -4,7 +4,9 @@ import type { LocalApiHandlers } from "../local-api/server.ts";
 import type { Module, ModuleContext } from "../module.ts";
 import type { PeerHandler } from "../peer-api/protocol.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
+import type { SnapshotManager } from "../snapshots/manager.ts";
 import { UpgradeCluster } from "./cluster.ts";
+import type { JoinVersion } from "./kubernetes/join-version.ts";
 import { KubernetesManager } from "./kubernetes/manager.ts";
 import type { KubernetesNodeUpgrade } from "./kubernetes/node-upgrade.ts";
 import { releaseInstaller } from "./release/dpkg-installer.ts";
@@ -20,12 +22,17 @@ export class UpgradeModule implements Module {
   readonly routes: Partial<LocalApiHandlers>;
   /** This node's own Kubernetes upgrade. The Kubernetes loop advances it. */
   readonly node: KubernetesNodeUpgrade;
+  /** Installs the cluster's Kubernetes version before this node joins. */
+  readonly join: JoinVersion;
 
-  constructor(context: ModuleContext, { controlPlane }: { readonly controlPlane: ControlPlane }) {
+  constructor(
+    context: ModuleContext,
+    { controlPlane, snapshots }: { readonly controlPlane: ControlPlane; readonly snapshots: SnapshotManager },
+  ) {
     const logger = context.logger.child({ part: "upgrade" });
     const cluster = new UpgradeCluster({ ...context, logger }, controlPlane);
     const installer = releaseInstaller(context.timeouts);
-    const kubernetes = new KubernetesManager(cluster);
+    const kubernetes = new KubernetesManager(cluster, snapshots);
     const release = new ReleaseManager(cluster, installer);
     const age = new UpdateAge(cluster, installer);
     const leads = (): boolean => controlPlane.leads && !!controlPlane.kube;
@@ -36,6 +43,7 @@ export class UpgradeModule implements Module {
       return (await release.lead()) ?? context.timeouts.ms(LEADER_MS);
     };
     this.node = kubernetes.node;
+    this.join = kubernetes.join;
     this.peerHandlers = { ...release.handlers, ...kubernetes.handlers, ...age.handlers };
     this.loops = [{ name: "upgrade", triggers: [distinct(controlPlane.changed, leads)], round }];
     this.routes = {

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { copyFile, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { FilePiece, PackageRead } from "@cluster-os/api";
@@ -52,12 +53,17 @@ export class PackageStore {
   async add(file: string): Promise<string> {
     const { directory } = this.#options;
     await mkdir(directory, { recursive: true, mode: 0o700 });
-    const tempPath = join(directory, "given.draft");
-    await copyFile(file, tempPath);
-    await flush(tempPath);
-    const sha256 = hex(await hashOfFile(tempPath));
-    await rename(tempPath, this.path(sha256));
-    return sha256;
+    // Different files can be added at the same time.
+    const tempPath = join(directory, `${hash("sha256", file)}.draft`);
+    try {
+      await copyFile(file, tempPath);
+      await flush(tempPath);
+      const sha256 = hex(await hashOfFile(tempPath));
+      await rename(tempPath, this.path(sha256));
+      return sha256;
+    } finally {
+      await rm(tempPath, { force: true });
+    }
   }
 
   /** Returns the package's path, after fetching it from a holder unless it is stored intact. Rejects with each holder's error. */

@@ -198,6 +198,7 @@ class Fixture {
       onJoined: () => Promise.resolve(),
       onRestored: ({ id }) => this.#do("roles published", () => this.restored.add(id)),
       mayStart: () => Promise.resolve(true),
+      mayJoin: () => Promise.resolve(true),
       afterInit: () => this.#do("base objects", () => {}),
       maintain: () => Promise.resolve(),
       agent: { start: () => Promise.resolve(), stop: () => Promise.resolve() },

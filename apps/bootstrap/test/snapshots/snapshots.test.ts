@@ -231,5 +231,9 @@ describe("snapshots on disk", () => {
       "20261121T123000Z",
     ]);
     expect(sent).to.have.length(4);
+    // One on request comes before it is due, and does not disturb a pass at the same time.
+    now += 1000;
+    await Promise.all([snapshots.take(signal), snapshots.round(signal)]);
+    expect(sent.slice(4)).to.deep.equal(["20261121T133001Z n2", "20261121T133001Z n3"]);
   });
 });

@@ -21,9 +21,10 @@ const FLAGS = {
 };
 
 const kubernetes: Command = command({
-  summary: "upgrade by one minor version to the cluster-os-kubernetes package FILE.deb, servers first",
+  summary: "upgrade to the cluster-os-kubernetes package FILE.deb, one minor version at a time",
   details: [
-    "Run it on a server. In a mixed cluster, the package for the other architecture must be beside it.",
+    "Run it on a server. The packages of the minor versions in between must be beside FILE.deb, and in a mixed cluster",
+    "also those for the other architecture. Each step starts with a snapshot of etcd, and upgrades the servers first.",
   ],
   args: "FILE.deb",
   flags: { "--yes": "start the upgrade", ...DRY_RUN, ...OUTPUT },
@@ -146,10 +147,11 @@ function show(report: UpgradeReport, format: "text" | "json", { stdout }: Contex
   return report.state === "stopped" ? 1 : 0;
 }
 
-function lineOf({ wanted, state, what }: UpgradeReport): string {
-  return wanted === undefined
-    ? what
-    : `Kubernetes ${wanted}: ${state === "planned" ? "planned, not started" : what}`;
+function lineOf({ wanted, via = [], state, what }: UpgradeReport): string {
+  if (wanted === undefined) return what;
+  const [current, ...later] = [...via, wanted];
+  const versions = later.length === 0 ? current : `${current} (then ${later.join(", ")})`;
+  return `Kubernetes ${versions}: ${state === "planned" ? "planned, not started" : what}`;
 }
 
 function render(report: UpgradeReport): string {

@@ -1,6 +1,6 @@
 import { UpgradeOrder, type UpgradeProgress } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
-import type { Distribution, UpgradeComponent } from "@cluster-os/kubernetes";
+import { compareVersions, type Distribution, type UpgradeComponent } from "@cluster-os/kubernetes";
 import { distinct, Notifier, type Trigger } from "@cluster-os/reconcile";
 import { describeError, type Clock, type Instant, type Logger } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
@@ -106,6 +106,8 @@ export class KubernetesNodeUpgrade {
   async #isDone({ part, version }: Pick<UpgradeOrder, "part" | "version">): Promise<boolean> {
     const { distribution, manager } = this.#options;
     const { installed, controlPlane, kubelet } = await distribution.versions();
+    // A restored snapshot can bring back the order of an earlier upgrade.
+    if (kubelet !== undefined && compareVersions(kubelet, version) > 0) return true;
     const isReady = this.#loaded === installed && (await manager.isInstalled());
     const versions: Readonly<Record<Part, string | undefined>> = {
       package: isReady ? installed : undefined,

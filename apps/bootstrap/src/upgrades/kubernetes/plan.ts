@@ -1,6 +1,6 @@
 import type { UpgradeOrder } from "@cluster-os/api";
 import type { NodeId } from "@cluster-os/identity";
-import { compareVersions, parseVersion } from "@cluster-os/kubernetes";
+import { compareVersions } from "@cluster-os/kubernetes";
 import {
   describePause,
   MAX_CONCURRENT_FETCHES,
@@ -38,6 +38,8 @@ export interface UpgradeObserved {
 export interface UpgradeStep extends Status {
   /** Installing the package changes nothing that runs, so only that part has several nodes. */
   readonly work?: { readonly part: UpgradeOrder["part"]; readonly nodes: readonly UpgradeNode[] };
+  /** Set if the upgrade to the next of the `later` versions can start. */
+  readonly advances?: true;
 }
 
 type IsDue = (node: UpgradeNode) => boolean;
@@ -67,13 +69,18 @@ export function planUpgrade({ desired, nodes, self, healthProblem, pause }: Upgr
     };
   const [next] = online.sort((left, right) => compareUpgradeOrder(left, right, self));
   const problem = healthProblem ?? unready(nodes, next, isDue);
+  const reason = describePause(pause) ?? problem ?? unreachableServer(due);
+  const following = desired.later?.[0];
+  if (!next && following)
+    return reason === undefined
+      ? { ...upgrading(`continuing with ${following.version}`), advances: true }
+      : waiting(reason);
   if (!next) {
     // An outage after the end has nothing to do with the upgrade.
     if (problem !== undefined && desired.state !== "done") return waiting(problem);
     const later = `all reachable nodes are upgraded; ${namesOf(due)} will be upgraded on return`;
     return { state: "done", what: due.length === 0 ? "all nodes are upgraded" : later };
   }
-  const reason = describePause(pause) ?? problem ?? unreachableServer(due);
   return reason === undefined
     ? stepOf(next, next.hasControlPlane ? "kubelet" : "control-plane")
     : waiting(reason);
@@ -118,26 +125,4 @@ function unready(
     next?.role === "worker" && node.role === "worker" && isDue(node);
   const node = nodes.find((one) => one.isAlive && !one.isReady && !awaitsUpgrade(one));
   return node && `${node.name} is not Ready in Kubernetes`;
-}
-
-/**
- * Returns why the nodes cannot be upgraded to `wanted`, or undefined if they can. Kubernetes upgrades one minor version at a
- * time, and cannot be downgraded (https://kubernetes.io/releases/version-skew-policy/).
- */
-export function upgradeVersionProblem(
-  wanted: string,
-  present: readonly Pick<RolloutNode, "name" | "version">[],
-): string | undefined {
-  const to = parseVersion(wanted);
-  if (!to) return `"${wanted}" is not a Kubernetes version`;
-  for (const { name, version } of present) {
-    const from = parseVersion(version);
-    if (!from) return `${name} reports "${version}", which is not a Kubernetes version`;
-    const next = `v${from.major}.${from.minor + 1}`;
-    if (compareVersions(version, wanted) > 0)
-      return `${version} already runs on ${name}, and Kubernetes cannot be downgraded to ${wanted}`;
-    if (to.major !== from.major || to.minor > from.minor + 1)
-      return `${version} runs on ${name}, and Kubernetes upgrades one minor version at a time; first upgrade with a package of ${next}`;
-  }
-  return undefined;
 }

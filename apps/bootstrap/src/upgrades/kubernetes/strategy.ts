@@ -1,10 +1,12 @@
 /** The steps of a Kubernetes upgrade. No node is drained, and a server takes the lock on the control plane itself. */
 import type { UpgradeOrder, UpgradeProgress, UpgradeReport } from "@cluster-os/api";
-import { compareVersions } from "@cluster-os/kubernetes";
+import { compareVersions, type EtcdMemberStatus } from "@cluster-os/kubernetes";
+import { describeError } from "@cluster-os/std";
 import type { Pass, Step, Strategy } from "../driver.ts";
-import { holdersOf } from "../nodes.ts";
+import { holdersOf, stopped, waiting } from "../nodes.ts";
 import { compareUpgradeOrder, planUpgrade, type UpgradeNode } from "./plan.ts";
-import type { StoredUpgrade } from "./upgrade-object.ts";
+import { startOf, type StoredUpgrade } from "./upgrade-object.ts";
+import { etcdProblem } from "./version-rules.ts";
 
 /** The time within which a restarted kubelet has to report its new version. */
 const KUBELET_MS = 180_000;
@@ -16,26 +18,63 @@ export type ClusterNode = Omit<UpgradeNode, "hasPackage" | "hasControlPlane">;
 type KubernetesPass = Pass<StoredUpgrade, ClusterNode, UpgradeProgress>;
 type Seen = Omit<KubernetesPass, "rollout" | "hasLasted">;
 
-export const KUBERNETES: Strategy<StoredUpgrade, ClusterNode, UpgradeOrder, UpgradeProgress> = {
-  identify: ({ sha256, version }) => ({ id: sha256, title: "Kubernetes upgrade", version }),
-  async plan(pass) {
-    const { version, sha256, otherPackages, ask: requestId, from } = pass.rollout;
-    const { status, work, nodes } = await decide(pass.rollout, pass);
-    // In every pass, because an earlier append may have failed and the rollout does not wait for it.
-    for (const node of nodes.filter((one) => compareVersions(one.version, version) >= 0))
-      await pass.cluster.record({ kind: "upgrade", nodeId: node.nodeId, version: node.version });
-    if (!work) return { change: status };
-    const { part } = work;
-    // Upgraded nodes are not queried again, so a later leader infers from their version that they have the package.
-    const sources = nodes.filter((one) => one.isAlive && (one.hasPackage || one.version === version));
-    const order = { version, sha256, ask: requestId, part, holders: holdersOf(from, sources) };
-    return {
-      change: { ...status, ...(part !== "package" && { machine: work.nodes[0]?.name, part }) },
-      send: { ...work, order: { ...order, ...(otherPackages && { otherPackages }) } },
-      next: () => stopOnFailure(pass, work.nodes, part),
-    };
-  },
-};
+/** The cluster's etcd, as the leader reaches it. */
+export interface UpgradeEtcd {
+  readonly members: (signal?: AbortSignal) => Promise<readonly Pick<EtcdMemberStatus, "name" | "version">[]>;
+  readonly snapshot: (signal?: AbortSignal) => Promise<void>;
+}
+
+export function kubernetesStrategy(
+  etcd: UpgradeEtcd,
+): Strategy<StoredUpgrade, ClusterNode, UpgradeOrder, UpgradeProgress> {
+  return {
+    identify: ({ sha256, version }) => ({ id: sha256, title: "Kubernetes upgrade", version }),
+    plan: (pass) => plan(pass, etcd),
+  };
+}
+
+async function plan(pass: KubernetesPass, etcd: UpgradeEtcd): Promise<Step<StoredUpgrade, UpgradeOrder>> {
+  const {
+    version,
+    sha256,
+    otherPackages,
+    ask: requestId,
+    from,
+    later: [following, ...rest] = [],
+  } = pass.rollout;
+  const { status, work, advances, nodes } = await decide(pass.rollout, pass);
+  // In every pass, because an earlier append may have failed and the rollout does not wait for it.
+  for (const node of nodes.filter((one) => compareVersions(one.version, version) >= 0))
+    await pass.cluster.record({ kind: "upgrade", nodeId: node.nodeId, version: node.version });
+  if (advances && following) return { change: { ...startOf([following, ...rest]), ...status } };
+  if (!work) return { change: status };
+  const { part } = work;
+  const obstacle = pass.rollout.part === undefined && (await prepareEtcd(pass, part, etcd));
+  if (obstacle) return { change: obstacle };
+  // Upgraded nodes are not queried again, so a later leader infers from their version that they have the package.
+  const sources = nodes.filter((one) => one.isAlive && (one.hasPackage || one.version === version));
+  const order = { version, sha256, ask: requestId, part, holders: holdersOf(from, sources) };
+  return {
+    change: { ...status, ...(part !== "package" && { machine: work.nodes[0]?.name, part }) },
+    send: { ...work, order: { ...order, ...(otherPackages && { otherPackages }) } },
+    next: () => stopOnFailure(pass, work.nodes, part),
+  };
+}
+
+/** Checks etcd until the first component is upgraded, and takes a snapshot just before that. Returns what holds the upgrade back. */
+async function prepareEtcd(
+  { rollout, signal }: KubernetesPass,
+  part: UpgradeOrder["part"],
+  etcd: UpgradeEtcd,
+): Promise<Partial<StoredUpgrade> | undefined> {
+  const problem = etcdProblem(rollout.version, await etcd.members(signal));
+  if (problem !== undefined) return { ...stopped(problem), problem };
+  if (part === "package") return undefined;
+  return etcd.snapshot(signal).then(
+    () => undefined,
+    (error: unknown) => waiting(`could not take a snapshot of etcd: ${describeError(error)}`),
+  );
+}
 
 function stopOnFailure(
   { rollout, responseOf, hasLasted, timeouts }: KubernetesPass,
@@ -63,8 +102,14 @@ async function decide(
     hasControlPlane: node.role === "worker" || responseOf(node.name, "control-plane")?.state === "done",
   }));
   const healthProblem = await cluster.controlPlaneProblem(signal);
-  const { work, ...status } = planUpgrade({ desired, nodes, self, healthProblem, pause: cluster.pause() });
-  return { nodes, work, status };
+  const { work, advances, ...status } = planUpgrade({
+    desired,
+    nodes,
+    self,
+    healthProblem,
+    pause: cluster.pause(),
+  });
+  return { nodes, work, advances, status };
 }
 
 /** Only the leader sees the nodes' responses, so its stored status counts while the upgrade runs. */
@@ -75,9 +120,11 @@ export async function describeUpgrade(
   const { status, nodes } = await decide(desired, seen);
   const ordered = nodes.toSorted((left, right) => compareUpgradeOrder(left, right, seen.self));
   const { state, what } = desired ?? {};
+  const steps = desired ? [desired, ...(desired.later ?? [])].map(({ version }) => version) : [];
   const isRunning = status.state === "upgrading" || status.state === "waiting";
   return {
-    ...(desired && { wanted: desired.version }),
+    ...(desired && { wanted: steps.at(-1) }),
+    ...(steps.length > 1 && { via: steps.slice(0, -1) }),
     ...(desired?.machine !== undefined && { machine: desired.machine }),
     ...(isRunning && state && what !== undefined ? { state, what } : status),
     nodes: ordered.map(({ name, role, version, isReady, isAlive }) => ({

@@ -2,13 +2,20 @@ import { PackageDigest, UPGRADE_OBJECT, UpgradeOrder, UpgradeReport } from "@clu
 import { z } from "zod";
 import type { StateFormat } from "../stored-state.ts";
 
-/** The desired upgrade, and the leader's progress. */
-const StoredUpgrade = z.object({
+/** The upgrade to one version. */
+const StoredStep = z.object({
   version: z.string(),
   /** The digest of the package that contains the version. */
   sha256: PackageDigest,
-  /** The digests of the packages for the cluster's other architectures. Stored as JSON. */
+  /** The digests of the packages for the cluster's other architectures. */
   otherPackages: UpgradeOrder.shape.otherPackages,
+});
+export type StoredStep = z.infer<typeof StoredStep>;
+
+/** The current step of the desired upgrade, and the leader's progress. */
+const StoredUpgrade = StoredStep.extend({
+  /** The steps that follow, in order. */
+  later: z.array(StoredStep).optional(),
   /** The name of the server on which the administrator supplied the package. */
   from: z.string(),
   /** The request's time in RFC 3339, which serves as its ID. Nodes that gave up try again when it changes. */
@@ -23,22 +30,34 @@ const StoredUpgrade = z.object({
 });
 export type StoredUpgrade = z.infer<typeof StoredUpgrade>;
 
+/** The fields that are stored as JSON. The others are text. */
+const JSON_FIELDS: readonly string[] = ["otherPackages", "later"] satisfies (keyof StoredUpgrade)[];
+
 export const KUBERNETES_STATE: StateFormat<StoredUpgrade> = {
   name: UPGRADE_OBJECT,
-  parse: (data) => {
-    const others = data?.["otherPackages"];
-    return (
-      data &&
-      StoredUpgrade.parse({ ...data, ...(others && { otherPackages: JSON.parse(others) as unknown }) })
-    );
-  },
-  print: ({ otherPackages, ...texts }) => ({
-    ...Object.fromEntries(
-      Object.entries(texts).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
+  parse: (data) =>
+    data &&
+    StoredUpgrade.parse(
+      Object.fromEntries(
+        Object.entries(data).map(([key, text]) => [key, JSON_FIELDS.includes(key) ? JSON.parse(text) : text]),
+      ),
     ),
-    ...(otherPackages && { otherPackages: JSON.stringify(otherPackages) }),
-  }),
+  print: (state) =>
+    Object.fromEntries(
+      Object.entries(state).flatMap(([key, value]) =>
+        value === undefined ? [] : [[key, typeof value === "string" ? value : JSON.stringify(value)]],
+      ),
+    ),
 };
+
+/** The fields that make the first of `steps` the current one. */
+export function startOf([first, ...later]: readonly [StoredStep, ...StoredStep[]]): Omit<
+  StoredUpgrade,
+  "from" | "ask"
+> {
+  const cleared = { otherPackages: undefined, machine: undefined, part: undefined };
+  return { ...cleared, ...first, later: later.length > 0 ? later : undefined };
+}
 
 /**
  * An administrator's request replaces any earlier one and clears its failure. A step in progress toward the same version is kept,

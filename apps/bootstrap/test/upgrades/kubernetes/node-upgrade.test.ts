@@ -127,6 +127,13 @@ describe("a Kubernetes upgrade of this node", () => {
     expect(upgrade.isPending).to.equal(false);
   });
 
+  it("does not go back to the package of an earlier upgrade", async () => {
+    [installed, controlPlane, kubelet] = ["v1.37.3", "v1.37.3", "v1.37.3"];
+    for (const part of ["package", "control-plane", "kubelet"] as const)
+      expect(await progress({ part })).to.equal("done: v1.35.4");
+    expect(calls).to.deep.equal([]);
+  });
+
   it("only installs the package if that is the requested step", async () => {
     await until("done", { part: "package" });
     expect(calls).to.deep.equal(["fetched from n-a", "installed", "images loaded"]);

@@ -1,9 +1,9 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { chown, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
 import { execa } from "execa";
-import { findPackageFiles } from "../../../src/upgrades/kubernetes/package-files.ts";
+import { findPackageFiles, findSteps } from "../../../src/upgrades/kubernetes/package-files.ts";
 
 const NAME = "cluster-os-kubernetes";
 const MIXED = new Map([
@@ -31,6 +31,7 @@ describe("the package files of a Kubernetes upgrade", () => {
   it("are one file for each architecture that the cluster has", async () => {
     const [file, other] = [await build("amd64", "amd64"), await build("arm64", "arm64")];
     expect(await findPackageFiles(file, NAME, MIXED)).to.deep.equal({
+      file,
       version: "v1.35.4",
       others: new Map([["arm64", other]]),
     });
@@ -48,5 +49,31 @@ describe("the package files of a Kubernetes upgrade", () => {
     const other = await build("arm64", "arm64", "v1.35.3");
     expect(await problem()).to.include("contains v1.35.3, but");
     expect(await problem(other)).to.include("is for arm64 nodes; use the package for amd64");
+  });
+
+  it("include the newest package of each minor version in between", async () => {
+    const file = await build("k37_amd64", "amd64", "v1.37.3");
+    const problem = () => findSteps(file, NAME, ["v1.35", "v1.36"]).catch(String);
+    expect(await problem()).to.include(`${directory} has no ${NAME} package of v1.35 or v1.36`);
+    await build("k35_amd64", "amd64", "v1.35.4");
+    await build("k36_arm64", "arm64", "v1.36.9");
+    await writeFile(join(directory, `${NAME}_damaged.deb`), "not a package");
+    expect(await problem()).to.include("package of v1.36;");
+    const steps = [
+      await build("k35b_amd64", "amd64", "v1.35.12"),
+      await build("k36_amd64", "amd64", "v1.36.8"),
+    ];
+    expect(await findSteps(file, NAME, ["v1.35", "v1.36"])).to.deep.equal(steps);
+  });
+
+  it("include none that another user put into the directory", async function () {
+    if (process.getuid?.() !== 0) this.skip();
+    const [file, other] = [await build("amd64", "amd64"), await build("arm64", "arm64")];
+    const step = await build("k34_amd64", "amd64", "v1.34.9");
+    for (const path of [other, step]) await chown(path, 1234, 1234);
+    expect(await findSteps(file, NAME, ["v1.34"]).catch(String)).to.include("with the same owner");
+    expect(await findPackageFiles(file, NAME, MIXED).catch(String)).to.include("with the same owner");
+    await chown(file, 1234, 1234);
+    expect(await findSteps(file, NAME, ["v1.34"])).to.deep.equal([step]);
   });
 });

@@ -4,7 +4,11 @@ import type { NodeId } from "@cluster-os/identity";
 import { silentLogger, Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { RolloutDriver, type RolloutCluster } from "../../../src/upgrades/driver.ts";
-import { describeUpgrade, KUBERNETES, type ClusterNode } from "../../../src/upgrades/kubernetes/strategy.ts";
+import {
+  describeUpgrade,
+  kubernetesStrategy,
+  type ClusterNode,
+} from "../../../src/upgrades/kubernetes/strategy.ts";
 import type { StoredUpgrade } from "../../../src/upgrades/kubernetes/upgrade-object.ts";
 
 const { signal } = new AbortController();
@@ -26,6 +30,17 @@ describe("the leader of a Kubernetes upgrade", () => {
   let orders: string[];
   let recorded: AuditEvent[];
   let now: number;
+  let etcdVersion: string;
+  let snapshotFailure: Error | undefined;
+  /** For each snapshot, the first node's version and the part of the last order before it. */
+  let snapshots: string[];
+  const etcd = {
+    members: async () => [{ name: "n-1", version: etcdVersion }],
+    snapshot: async () => {
+      if (snapshotFailure) throw snapshotFailure;
+      snapshots.push(`${nodes[0]?.version} after ${orders.at(-1)?.split(" ")[0]}`);
+    },
+  };
   const store = {
     read: () => Promise.resolve(stored),
     update: async (desired: StoredUpgrade) => {
@@ -33,9 +48,9 @@ describe("the leader of a Kubernetes upgrade", () => {
       return !hasConflict;
     },
   };
-  const execute = (rank: number, part: UpgradeOrder["part"]): UpgradeProgress => {
-    if (part === "kubelet") nodes[rank - 1] = { ...nodes[rank - 1]!, version: NEW };
-    return { state: "done", what: NEW };
+  const execute = (rank: number, part: UpgradeOrder["part"], version = NEW): UpgradeProgress => {
+    if (part === "kubelet") nodes[rank - 1] = { ...nodes[rank - 1]!, version };
+    return { state: "done", what: version };
   };
   const unexpected = (): never => expect.fail("a Kubernetes upgrade takes no node out of service");
   const cluster: RolloutCluster = {
@@ -52,13 +67,13 @@ describe("the leader of a Kubernetes upgrade", () => {
     },
   };
   const rolloutOf = (rank: number) => {
-    const driver = new RolloutDriver(KUBERNETES, {
+    const driver = new RolloutDriver(kubernetesStrategy(etcd), {
       self: nodeAt(rank).nodeId,
       cluster,
       nodes: () => Promise.resolve(nodes),
-      order: ({ name, index }, { part, holders }) => {
+      order: ({ name, index }, { part, holders, version }) => {
         orders.push(`${part} of ${name} from ${holders.join(" ")}`);
-        return respond?.(name) ?? Promise.resolve(execute(index, part));
+        return respond?.(name) ?? Promise.resolve(execute(index, part, version));
       },
       timeouts: Timeouts.DEFAULT,
       clock: { now: () => now },
@@ -74,6 +89,7 @@ describe("the leader of a Kubernetes upgrade", () => {
   beforeEach(() => {
     nodes = [1, 2, 3].map(nodeAt);
     now = 0;
+    [etcdVersion, snapshotFailure, snapshots] = ["3.6.18", undefined, []];
     [stored, hasConflict, controlPlaneProblem, orders, recorded, respond] = [
       DESIRED,
       false,
@@ -118,6 +134,76 @@ describe("the leader of a Kubernetes upgrade", () => {
       [1, 2, 3].map((rank) => nodeAt(rank).nodeId),
     );
     expect((await rollout.report(stored, signal)).state).to.equal("done");
+  });
+
+  describe("with several steps", () => {
+    const later = [
+      { version: "v1.36.8", sha256: "1".repeat(64) },
+      { version: "v1.37.3", sha256: "2".repeat(64) },
+    ];
+    /** Runs passes, and returns the states that were reported. */
+    async function run(passes = 30) {
+      const rollout = rolloutOf(1);
+      const states: string[] = [];
+      for (let pass = 0; pass < passes; pass += 1) {
+        await rollout.round(store, signal);
+        states.push((await rollout.report(stored, signal)).state);
+      }
+      return states.filter((state, at) => state !== states[at - 1]);
+    }
+    const versions = () => nodes.map(({ version }) => version);
+
+    beforeEach(() => {
+      stored = { ...DESIRED, otherPackages: { arm64: "3".repeat(64) }, later };
+    });
+
+    it("takes a snapshot before each, and is done only after the last", async () => {
+      const report = await rolloutOf(1).report(stored, signal);
+      expect(report).to.deep.include({ wanted: "v1.37.3", via: [NEW, "v1.36.8"] });
+      expect(await run()).to.deep.equal(["upgrading", "done"]);
+      expect(versions()).to.deep.equal(Array(3).fill("v1.37.3"));
+      expect(snapshots).to.deep.equal(["v1.34.4", NEW, "v1.36.8"].map((from) => `${from} after package`));
+      expect(stored).to.include({ ...later[1], otherPackages: undefined, later: undefined });
+    });
+
+    it("leaves an offline worker behind, and brings it directly to the last version", async () => {
+      nodes[2] = { ...nodes[2]!, isAlive: false };
+      await run();
+      expect(versions()).to.deep.equal(["v1.37.3", "v1.37.3", "v1.34.4"]);
+      [nodes[2], orders] = [{ ...nodes[2], isAlive: true }, []];
+      await run();
+      expect(orders.map((order) => order.split(" from")[0])).to.deep.equal([
+        "package of n-3",
+        "kubelet of n-3",
+      ]);
+      expect([versions()[2], snapshots.length]).to.deep.equal(["v1.37.3", 3]);
+    });
+
+    it("does not start the next step while the control plane is unhealthy", async () => {
+      nodes = nodes.map((node) => ({ ...node, version: NEW }));
+      controlPlaneProblem = "etcd on n-2 is not responding";
+      expect(await run(3)).to.deep.equal(["waiting"]);
+      expect([stored?.version, orders]).to.deep.equal([NEW, []]);
+    });
+
+    it("upgrades nothing until the snapshot has succeeded", async () => {
+      snapshotFailure = new Error("no space left");
+      await run(4);
+      expect(stored).to.include({
+        state: "waiting",
+        what: "could not take a snapshot of etcd: no space left",
+      });
+      expect(orders.filter((order) => !order.startsWith("package"))).to.deep.equal([]);
+      snapshotFailure = undefined;
+      expect((await run()).at(-1)).to.equal("done");
+    });
+
+    it("stops before it installs a package whose etcd is too new for a running member", async () => {
+      etcdVersion = "3.6.8";
+      expect(await run()).to.deep.equal(["upgrading", "stopped"]);
+      expect(stored?.problem).to.include("v1.37.3 needs etcd 3.6.11 or later");
+      expect([versions()[0], orders.at(-1)?.split(" ")[0]]).to.deep.equal(["v1.36.8", "kubelet"]);
+    });
   });
 
   it("stays done when a node fails later", async () => {

@@ -43,6 +43,13 @@ describe("the stored request for a Kubernetes upgrade", () => {
     expect(stored?.data?.["otherPackages"]).to.be.a("string");
   });
 
+  it("keeps the later steps, as text", async () => {
+    const later = [{ version: "v1.36.8", sha256: "3".repeat(64), otherPackages: { arm64: "4".repeat(64) } }];
+    await open().change(requested({ ...DESIRED, later }));
+    expect(await read()).to.deep.equal({ ...DESIRED, later });
+    expect(stored?.data?.["later"]).to.be.a("string");
+  });
+
   it("clears the problem when it is repeated, but keeps the node in mid-upgrade", async () => {
     const object = open();
     await object.change(requested(DESIRED));

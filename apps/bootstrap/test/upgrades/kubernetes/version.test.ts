@@ -1,7 +1,11 @@
 import { compareVersions } from "@cluster-os/kubernetes";
 import { expect } from "chai";
 import fc from "fast-check";
-import { upgradeVersionProblem } from "../../../src/upgrades/kubernetes/plan.ts";
+import {
+  etcdProblem,
+  upgradePath,
+  versionForOlderWorkers,
+} from "../../../src/upgrades/kubernetes/version-rules.ts";
 
 describe("Kubernetes versions", () => {
   const version = fc
@@ -29,23 +33,57 @@ describe("Kubernetes versions", () => {
     expect(compareVersions("v1.34.3+k3s1", "v1.34.3+k3s1")).to.equal(0);
   });
 
-  const table: readonly (readonly [string, readonly string[], string | undefined])[] = [
-    ["v1.35.4", ["v1.34.4", "v1.34.4"], undefined],
-    ["v1.34.5", ["v1.34.4"], undefined],
-    ["v1.35.4", ["v1.34.4", "v1.35.4"], undefined],
-    ["v1.35.4", ["v1.35.4"], undefined],
-    ["v1.36.0", ["v1.35.4", "v1.34.4"], "first upgrade with a package of v1.35"],
-    ["v2.0.0", ["v1.35.4"], "first upgrade with a package of v1.36"],
+  /** The first node is a server, and the others are workers. */
+  const nodesWith = (versions: readonly string[]) =>
+    versions.map((version, at) => ({
+      name: `n-${at + 1}`,
+      role: at === 0 ? ("server" as const) : ("worker" as const),
+      version,
+    }));
+
+  for (const [wanted, present, via] of [
+    ["v1.35.4", ["v1.34.4", "v1.34.4"], []],
+    ["v1.34.5", ["v1.34.4"], []],
+    ["v1.35.4", ["v1.34.4", "v1.35.4"], []],
+    ["v1.35.4", ["v1.35.4"], []],
+    ["v1.36.0", ["v1.35.4", "v1.34.4"], ["v1.35"]],
+    ["v1.37.3", ["v1.34.4"], ["v1.35", "v1.36"]],
+    ["v1.37.3", ["v1.36.8", "v1.34.4"], ["v1.36"]],
+    ["v1.37.3", ["v1.37.3", "v1.34.4"], []],
+  ] as const)
+    it(`lead from ${present.join(" and ")} to ${wanted} via [${via.join(", ")}]`, () => {
+      expect(upgradePath(wanted, nodesWith(present))).to.deep.equal({ via });
+    });
+
+  for (const [wanted, present, problem] of [
+    ["v2.0.0", ["v1.35.4"], "cannot upgrade to another major version"],
     ["v1.34.3", ["v1.34.4"], "cannot be downgraded to v1.34.3"],
     ["1.35", ["v1.34.4"], '"1.35" is not a Kubernetes version'],
     ["v1.35.4", ["v1.34.4", ""], 'n-2 reports "", which is not a Kubernetes version'],
-  ];
-  for (const [wanted, present, reason] of table) {
-    it(`${present.join(" and ")} to ${wanted}: ${reason ?? "allowed"}`, () => {
-      const nodes = present.map((version, index) => ({ name: `n-${index + 1}`, version }));
-      const rejection = upgradeVersionProblem(wanted, nodes);
-      if (reason === undefined) expect(rejection).to.equal(undefined);
-      else expect(rejection).to.include(reason);
+  ] as const)
+    it(`do not lead from ${present.join(" and ")} to ${wanted}`, () => {
+      expect(upgradePath(wanted, nodesWith(present)))
+        .to.have.property("problem")
+        .that.includes(problem);
     });
-  }
+
+  it("lead on from a step that has started, even if a worker returns with an older one", () => {
+    const nodes = nodesWith(["v1.35.12", "v1.34.4"]);
+    expect(upgradePath("v1.37.3", nodes, "v1.36.8")).to.deep.equal({ via: ["v1.36"] });
+  });
+
+  it("need etcd 3.6.11 on every member from 1.37 on", () => {
+    const members = (...versions: (string | undefined)[]) =>
+      versions.map((version, at) => ({ name: `n-${at + 1}`, ...(version && { version }) }));
+    expect(etcdProblem("v1.37.3", members("3.6.18", "3.6.8"))).to.match(/n-2 runs 3\.6\.8; .* of v1\.36$/);
+    expect(etcdProblem("v1.37.3", members("3.6.11", "3.7.5", undefined))).to.equal(undefined);
+    expect(etcdProblem("v1.36.8", members("3.6.4"))).to.equal(undefined);
+  });
+
+  it("show a worker that is older than servers of one version", () => {
+    expect(versionForOlderWorkers(nodesWith(["v1.37.3", "v1.37.3", "v1.34.4"]))).to.equal("v1.37.3");
+    expect(versionForOlderWorkers(nodesWith(["v1.34.4", "", "v1.35.4"]))).to.equal(undefined);
+    const mixedServers = [...nodesWith(["v1.37.3", "v1.34.4"]), ...nodesWith(["v1.34.4"])];
+    expect(versionForOlderWorkers(mixedServers)).to.equal(undefined);
+  });
 });
