@@ -26,7 +26,8 @@ interface KubeNode {
 
 /** Builds the package of a later minor version. */
 export async function buildNext(minor: string = NEXT): Promise<KubernetesPackage> {
-  const args = ["--out", join(ROOT, "dist/next"), "--kubernetes", minor, "cluster-os-kubernetes"];
+  // A build replaces the other versions of its package in the directory.
+  const args = ["--out", join(ROOT, "dist/next", minor), "--kubernetes", minor, "cluster-os-kubernetes"];
   const { stdout } = await execa(process.execPath, [join(ROOT, "tools/deb/build.ts"), ...args], {
     stderr: "inherit",
   });
