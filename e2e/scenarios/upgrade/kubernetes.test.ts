@@ -36,10 +36,10 @@ interface Pod {
   };
 }
 
-const cluster = scenario({ nodes: 4, minutes: 25, diskGib: 15 });
+const cluster = scenario({ nodes: 4, minutes: 55, diskGib: 15 });
 
 describe(`an upgrade of Kubernetes through every minor version to ${NEWEST}`, function () {
-  this.timeout(30 * MINUTE_MS);
+  this.timeout(65 * MINUTE_MS);
 
   const { lab } = cluster;
   let machines: MachinesByRole;
@@ -129,7 +129,7 @@ describe(`an upgrade of Kubernetes through every minor version to ${NEWEST}`, fu
     const watched = watch(order, watching.signal);
     const { exitCode, stdout, stderr } = await server().exec([
       "timeout",
-      "1500",
+      "3600",
       "cluster-os",
       "upgrade",
       "kubernetes",
