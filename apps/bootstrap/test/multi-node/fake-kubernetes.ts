@@ -73,7 +73,8 @@ export class FakeKubernetes implements Distribution {
   }
 
   versions(): Promise<KubernetesVersions> {
-    return Promise.resolve({ installed: "v0.0.0", controlPlane: undefined, kubelet: "v0.0.0" });
+    const controlPlane = this.#kind === "server" ? "v0.0.0" : undefined;
+    return Promise.resolve({ installed: "v0.0.0", controlPlane, kubelet: "v0.0.0" });
   }
 
   kubeletAccess(): Promise<KubeletAccess> {

@@ -12,7 +12,7 @@ import { waitForLocalApiServer } from "./wait-for-local-api-server.ts";
 import { moveToArchive } from "./archive.ts";
 import { pollOn } from "../host/timeouts.ts";
 import { upgradeRestoredObjects } from "./cluster-objects.ts";
-import { readVersions } from "./upgrade.ts";
+import { manifestVersion } from "./upgrade.ts";
 import { replaceManifest, stopControlPlane } from "./static-pods.ts";
 
 const WORK = `${STATE_DIRECTORY}/restore`;
@@ -73,7 +73,7 @@ export async function restore(
 
 /** A failure only prevents further joins, so it must not keep the administrator from the restored API. */
 async function upgradeSnapshot(context: Context, source: RestoreSource, signal: AbortSignal): Promise<void> {
-  const { controlPlane: version } = await readVersions(context);
+  const version = await manifestVersion(context);
   if (source.kind !== "snapshot" || version === undefined) return;
   const options = {
     what: `the snapshot's objects to be upgraded to ${version}`,

@@ -132,7 +132,7 @@ async function readJournal({ host }: Context): Promise<UpgradeJournal | undefine
 }
 
 /** Returns the API server's version from its manifest, or undefined on a worker. */
-async function manifestVersion({ host }: Context): Promise<string | undefined> {
+export async function manifestVersion({ host }: Context): Promise<string | undefined> {
   const manifest = await host.readFile(`${PATHS.manifests}/kube-apiserver.yaml`);
   return manifest === undefined ? undefined : imageTag(manifest);
 }
