@@ -32,7 +32,7 @@ endif
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
 .PHONY: help help-all deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-snapshots bench-jupyter bench-environments bench-stick clean \
-	go k3s-program test-k3s bench-addons bench-mpi bench-pool bench-flush bench-backup test-full test-slurm test-compat test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
+	go k3s-program test-k3s bench-addons bench-mpi bench-pool bench-flush bench-backup test-full test-slurm test-compat test-conformance test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
 	image usb check-config test-usb test-usb-disks test-usb-pcs test-netboot test-arm64 test-vlan bench-netboot test-vm-all test-vm-jobs test-vm-storage release release-check-tag release-sources release-assets verify-prereqs install-prereqs packer-validate packer-build
 
 # "make help" shows these. "make help-all" shows every target that has a description, under the heading above it.
@@ -138,6 +138,9 @@ test-k3s: deps k3s-program ## Run the smoke scenario on k3s, which is downloaded
 
 test-compat: deps ## Upgrade a cluster of each release to this checkout, node by node
 	node tools/run-tests/main.ts builds scenarios:compat
+
+test-conformance: deps ## Run Kubernetes' own tests of networking, scheduling, storage and admission
+	node tools/run-tests/main.ts builds scenarios:conformance
 
 test-long: deps ## Run the long scenarios
 	node tools/run-tests/main.ts builds scenarios:long

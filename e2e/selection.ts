@@ -17,10 +17,10 @@ export const GROUPS: ReadonlyMap<string, Filter> = new Map<string, Filter>([
   ["full", () => true],
 ]);
 
-/** `compat` builds the packages of the releases. */
+/** `compat` builds the packages of the releases, and `conformance` Kubernetes' e2e suite. */
 function needsOnlyContainers({ capabilities = [], needs = [] }: Declaration, name: string): boolean {
   const needsKernel = capabilities.includes("own-kernel") || capabilities.includes("shipped-kernel");
-  return !needsKernel && needs.length === 0 && subjectOf(name) !== "compat";
+  return !needsKernel && needs.length === 0 && !["compat", "conformance"].includes(subjectOf(name));
 }
 
 /** A command line that selects nothing, or something that does not exist. */

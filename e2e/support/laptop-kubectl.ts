@@ -78,6 +78,13 @@ export class LaptopKubectl {
     return this.#lab.laptop().run(["sh", "-ec", line, "sh", this.user], this.#options(input));
   }
 
+  /** Runs a program of this host as {@link shell} does, with these variables. */
+  program(argv: readonly string[], env: Readonly<Record<string, string>>): Promise<ExecResult> {
+    const line = 'cd "$0"; PATH=$PWD:$PATH exec "$@"';
+    const options = { env: { ...env, KUBECONFIG: this.#kubeconfig } };
+    return this.#lab.laptop().exec(["sh", "-ec", line, this.user, ...argv], options);
+  }
+
   /** Waits until the API no longer accepts the kubeconfig. */
   waitUntilRejected(): Promise<void> {
     return eventually("the kubeconfig is rejected", async () =>

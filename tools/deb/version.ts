@@ -19,9 +19,17 @@ const NOT_SHIPPED = [
   "*/*/test/**",
   "infra/uml/**",
   "libs/lab*/**",
-  ...["generate", "packer", "prereqs", "release", "repository", "run-tests", "test", "uml"].map(
-    (name) => `tools/${name}/**`,
-  ),
+  ...[
+    "conformance",
+    "generate",
+    "packer",
+    "prereqs",
+    "release",
+    "repository",
+    "run-tests",
+    "test",
+    "uml",
+  ].map((name) => `tools/${name}/**`),
 ];
 const BUILD_SOURCES = ["infra", "tools", "package.json", "LICENSE"];
 const CODE = ["apps", "libs", "package-lock.json"];
