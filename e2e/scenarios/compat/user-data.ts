@@ -78,6 +78,8 @@ export class UserData {
       const condition = findCondition((await slurmCluster()).status?.conditions, "AccountingReady");
       expect(condition?.status, condition?.message).to.equal("True");
     });
+    // In the releases, a slurmd that was starting when accounting was configured keeps the earlier configuration.
+    await withController(async () => (await this.#lab.machine(1)).run(["scontrol", "reconfigure"]));
     before.failedJob = await this.#submit("--wrap='exit 7'");
     await this.expectAccounting();
 

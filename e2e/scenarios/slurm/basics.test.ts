@@ -16,6 +16,7 @@ import { describeRest } from "./rest.part.ts";
 
 const NODES = 3;
 const GOOD: Parameters = [{ name: "MaxArraySize", value: "777" }];
+const CACHED_CONFIG = "/run/slurm/conf/slurm.conf";
 const EXAMPLE = join(import.meta.dirname, "../../../docs/examples/slurmcluster.yaml");
 
 const cluster = scenario({ nodes: NODES, up: ["--mpi"], minutes: 15, diskGib: 4, group: "lab" });
@@ -70,6 +71,18 @@ describe("SLURM", function () {
     await configure(GOOD);
     await timed("slurmctld has it", () => hasParameter(other, "MaxArraySize", "777"));
     expect(await slurmctld(controller.number)).to.equal(before);
+    expect(await jobState(other, running)).to.equal("RUNNING");
+    await onMachine(other.number, "scancel", running);
+  });
+
+  it("a node that missed a change of the configuration gets it, and its job keeps running", async () => {
+    const running = await submit(other, `--nodes=${NODES}`, "--no-requeue", "--wrap=srun sleep 900");
+    await timed("the job runs", async () => (await jobState(other, running)) === "RUNNING");
+    const read = (): Promise<string> => other.run(["cat", CACHED_CONFIG]);
+    const current = await read();
+    await other.run(["sh", "-c", `echo MaxArraySize=5 >>${CACHED_CONFIG}`]);
+    await timed("it has the controller's", async () => (await read()) === current, 3 * MINUTE_MS);
+    await onMachine(other.number, "srun", `--jobid=${running}`, "--overlap", "true");
     expect(await jobState(other, running)).to.equal("RUNNING");
     await onMachine(other.number, "scancel", running);
   });

@@ -448,6 +448,45 @@ describe("slurm: the role", () => {
     expect(world.slurmdRestarts).to.equal(restarts);
   });
 
+  describe("with slurmd's copy of the configuration", () => {
+    const OLD = { "slurm.conf": "ClusterName=old\n" };
+
+    async function restartsIn(
+      forMs: number,
+      cachedConfig: Record<string, string>,
+      { appliedHash = CONFIG.hash, view = { states: ["ALLOCATED"] } as NodeQueryResult } = {},
+    ) {
+      const world = new World();
+      world.observed = { ...world.observed, units: RUNNING, cachedConfig };
+      world.view = async () => view;
+      const { cluster = expect.fail("no SlurmCluster"), ...others } = apiObjects();
+      const status = { ...cluster.status, config: { hash: CONFIG.hash, appliedHash } };
+      world.api = { ...others, cluster: { ...cluster, status } };
+      await world.reconcile();
+      const before = world.slurmdRestarts;
+      for (; world.now < forMs; world.now += 3000) await world.reconcile();
+      return world.slurmdRestarts - before;
+    }
+
+    it("restarts a slurmd that missed a change, after slurmctld has had time to send it", async () => {
+      expect(await restartsIn(18_000, OLD)).to.equal(0);
+      expect(await restartsIn(30_000, OLD)).to.equal(1);
+    });
+
+    it("backs off if that does not help", async () => {
+      expect(await restartsIn(3_600_000, OLD)).to.be.within(6, 9);
+    });
+
+    it("ignores the files that only slurmctld has", async () => {
+      expect(await restartsIn(300_000, { "slurm.conf": "ClusterName=cluster\n" })).to.equal(0);
+    });
+
+    it("does not restart it while slurmctld runs an earlier configuration, or does not respond", async () => {
+      expect(await restartsIn(300_000, OLD, { appliedHash: "earlier" })).to.equal(0);
+      expect(await restartsIn(300_000, OLD, { view: "no-response" })).to.equal(0);
+    });
+  });
+
   it("backs off if restarts of slurmd do not help", async () => {
     const world = new World();
     world.observed = { ...world.observed, units: RUNNING };

@@ -23,6 +23,8 @@ export interface SlurmObserved {
   readonly hosts: string;
   /** The environment of slurmd's unit; undefined where there is none. */
   readonly environment?: string | undefined;
+  /** The files that slurmd has received from slurmctld. */
+  readonly cachedConfig?: Readonly<Record<string, string>>;
   readonly units: Readonly<Record<SlurmUnit, UnitState>>;
   /** The limits of slurmd's unit, which apply to all jobs together. */
   readonly limits: JobLimits;

@@ -6,6 +6,7 @@ import { CHANGE_FIELD, describeError, type Instant } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { throttled } from "../../throttled.ts";
 import type { RoleContext } from "../role.ts";
+import { CachedConfigWatch, isOutdated } from "./cached-config.ts";
 import { ControllerRole, type ControllerDriver, type Outcome } from "./controller-role.ts";
 import { desiredSlurm, NOT_A_MEMBER, type DesiredSlurm } from "./desired.ts";
 import { jobGpusOf } from "./job-gpus.ts";
@@ -70,6 +71,7 @@ export class SlurmRole {
   readonly #options: SlurmRoleOptions;
   readonly #controller: ControllerRole;
   readonly #registration: RegistrationWatch;
+  readonly #cachedConfig: CachedConfigWatch;
   readonly #status: SlurmStatus;
   readonly #reconciled = new Notifier();
   readonly #updated = new Notifier();
@@ -87,6 +89,7 @@ export class SlurmRole {
     this.#options = options;
     this.#controller = new ControllerRole(options);
     this.#registration = new RegistrationWatch(options.timeouts);
+    this.#cachedConfig = new CachedConfigWatch(options.timeouts);
     this.#status = new SlurmStatus({ ...options, registration: this.#registration });
   }
 
@@ -276,10 +279,17 @@ export class SlurmRole {
   }
 
   async #reconcileNode(signal: AbortSignal): Promise<Outcome> {
-    const { driver, notReadyForJobs, clock, logger } = this.#options;
+    const { kube, driver, notReadyForJobs, clock, logger } = this.#options;
     const now = clock.now();
-    const registration = this.#registration.due(now);
-    const observed = { ...(await driver.observe(signal)), registration, waitingFor: notReadyForJobs() };
+    const node = await driver.observe(signal);
+    const config = {
+      isOutdated: isOutdated(node.cachedConfig ?? {}, kube.seen()),
+      hasController: this.#status.hasResponse,
+    };
+    const registration = this.#cachedConfig.isRestartDue(config, now)
+      ? "restart-unit"
+      : this.#registration.due(now);
+    const observed = { ...node, registration, waitingFor: notReadyForJobs() };
     const { actions, problems } = planSlurm(observed, this.#desired, clock.wallTime());
     this.#registration.observeSlurmd(isUp(observed.units["slurmd.service"]));
     if (registration) this.#registration.markStarted(registration, now);

@@ -144,12 +144,13 @@ export class SlurmStatus {
     return Math.min(this.#viewDueAt, now + VIEW_MS);
   }
 
+  /** Whether slurmd runs, and slurmctld responded to the last query about this node. */
+  get hasResponse(): boolean {
+    return this.#view !== undefined && this.#unreachableSince === undefined;
+  }
+
   get #viewDueAt(): Instant {
-    const isConfirmed =
-      this.#view !== undefined &&
-      !this.#options.registration.isForgotten &&
-      this.#unreachableSince === undefined;
-    if (isConfirmed) return this.#views.dueAt;
+    if (this.hasResponse && !this.#options.registration.isForgotten) return this.#views.dueAt;
     return this.#viewedAt + this.#options.timeouts.ms(STATUS_MS);
   }
 

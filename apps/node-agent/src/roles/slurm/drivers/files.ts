@@ -14,6 +14,8 @@ export const SLURM_PATHS = {
   environment: "/var/lib/cluster-os/slurmd.env",
   controllerEnvironment: "/var/lib/cluster-os/slurmctld.env",
   controller: "/var/lib/slurm/controller",
+  /** slurmd's copy of the controller's configuration, which the users' commands read. */
+  cachedConfig: "/run/slurm/conf",
   /** A configuration that is being validated. */
   candidate: "/var/lib/slurm/controller.next",
   /** StateSaveLocation of slurm.conf. Its local replica is always consistent. */

@@ -12,7 +12,7 @@ import { manage, observeController, observeFencing, useTokenKey, viewOf } from "
 import { localKubelet, observeReservation, release, reserve } from "../../../drivers/kubelet-reservation.ts";
 import { DATABASE_UNIT, seedAccountingState, startDatabase } from "./database.ts";
 import { slurmEvents } from "./events.ts";
-import { readSecret, SLURM_PATHS, writeSecret } from "./files.ts";
+import { readSecret, readTexts, SLURM_PATHS, writeSecret } from "./files.ts";
 import { publishGpus } from "./job-gpus.ts";
 import { loadJwks, observeJwks, writeJwks } from "./jwks.ts";
 import { observeLimits, setLimits } from "./limits.ts";
@@ -105,6 +105,7 @@ async function observe(timeouts: Timeouts, signal: AbortSignal): Promise<SlurmOb
     jwks: await observeJwks(),
     hosts: hosts?.toString("utf8") ?? "",
     environment: environment?.toString("utf8"),
+    cachedConfig: await readTexts(SLURM_PATHS.cachedConfig),
     units: await systemUnits.states(SLURM_UNITS, signal),
     limits: await observeLimits(signal),
     reservation: await observeReservation(await localKubelet()),
