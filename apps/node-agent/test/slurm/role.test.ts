@@ -454,7 +454,10 @@ describe("slurm: the role", () => {
     async function restartsIn(
       forMs: number,
       cachedConfig: Record<string, string>,
-      { appliedHash = CONFIG.hash, view = { states: ["ALLOCATED"] } as NodeQueryResult } = {},
+      {
+        appliedHash = CONFIG.hash,
+        view = { states: ["ALLOCATED"] },
+      }: { appliedHash?: string; view?: NodeQueryResult } = {},
     ) {
       const world = new World();
       world.observed = { ...world.observed, units: RUNNING, cachedConfig };
