@@ -53,6 +53,20 @@ export async function testImages(
 
 async function entriesOf(agnhost: string, tree: string): Promise<readonly ImageEntry[]> {
   const { stdout: applets } = await execa("chroot", [tree, "busybox", "--list"]);
+  const certificate = [
+    "req",
+    "-x509",
+    "-newkey",
+    "rsa:2048",
+    "-nodes",
+    "-subj",
+    "/CN=localhost",
+    "-keyout",
+    "-",
+  ];
+  const { stdout: keyPair } = await execa("openssl", certificate);
+  // agnhost's HTTPS servers load these two files. No test verifies the certificate.
+  const texts = { ...TEXTS, "localhost.crt": keyPair, "localhost.key": keyPair };
   const entries: ImageEntry[] = [
     ...applets.split("\n").map((name) => link(`usr/bin/${name}`, "busybox")),
     link("bin", "usr/bin"),
@@ -61,7 +75,7 @@ async function entriesOf(agnhost: string, tree: string): Promise<readonly ImageE
     ...["tmp", "uploads", "var/lib/nginx", "var/log/nginx"].map(
       (destination) => ({ kind: "directory", destination, mode: 0o1777 }) as const,
     ),
-    ...Object.entries(TEXTS).map(([destination, text]) => ({ kind: "text", destination, text }) as const),
+    ...Object.entries(texts).map(([destination, text]) => ({ kind: "text", destination, text }) as const),
   ];
   for (const [name, path] of Object.entries(PROGRAMS)) {
     entries.push({ kind: "file", destination: `usr/bin/${name}`, source: join(tree, path), mode: 0o755 });

@@ -9,6 +9,8 @@ import { hyperkubePath, imageToolsKey } from "../deb/parts.ts";
 import { writeImage } from "../images/oci.ts";
 import { DEBIAN_PACKAGES, TEST_REGISTRY, testImages } from "./images.ts";
 
+export { TEST_REGISTRY };
+
 export interface Suite {
   readonly ginkgo: string;
   readonly tests: string;

@@ -1,7 +1,7 @@
 /** Kubernetes' own [Conformance] tests, run from the laptop with an administrator's kubeconfig, on a cluster with every feature. */
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { buildSuite, type Suite } from "@cluster-os/tools/conformance";
+import { buildSuite, TEST_REGISTRY, type Suite } from "@cluster-os/tools/conformance";
 import { expect } from "chai";
 import { expectCondition } from "../../support/jupyter.ts";
 import { LaptopKubectl } from "../../support/laptop-kubectl.ts";
@@ -18,6 +18,11 @@ const AREAS = {
   storage: String.raw`\[sig-storage\]`,
   admission: String.raw`\[sig-api-machinery\] (\w*Admission\w+|CustomResourceConversionWebhook|ResourceQuota) `,
 };
+/** The kubelet removes images that are not pinned when the host's disk is nearly full. */
+const IMPORT = `export CONTAINERD_NAMESPACE=k8s.io; ctr images import -
+  for name in $(ctr images list --quiet 'name~=${TEST_REGISTRY}'); do
+    ctr images label "$name" io.cri-containerd.pinned=pinned
+  done`;
 /** Most tests wait for pods. ginkgo runs those that need the whole cluster alone. */
 const PARALLEL_TESTS = 4;
 
@@ -40,8 +45,7 @@ describe("Kubernetes' conformance tests", function () {
     await cluster.eventually("the hub is ready", () => expectCondition("Ready", "True"), 10 * MINUTE_MS);
     for (const image of suite.images) {
       const stdin = await readFile(image);
-      for (const machine of cluster.machines)
-        await machine.run(["ctr", "--namespace=k8s.io", "images", "import", "-"], { stdin });
+      for (const machine of cluster.machines) await machine.run(["sh", "-ec", IMPORT], { stdin });
     }
     administrator = await LaptopKubectl.forNewUser(cluster.lab, { admin: true });
   });
