@@ -27,7 +27,7 @@ const IMPORT = `export CONTAINERD_NAMESPACE=k8s.io; ctr images import -
 const PARALLEL_TESTS = 4;
 
 const cluster = scenario(
-  { nodes: 3, features: "all", ...SLOW_NODES, capabilities: ["host-files"], minutes: 45, diskGib: 20 },
+  { nodes: 3, features: "all", ...SLOW_NODES, capabilities: ["host-files"], minutes: 35, diskGib: 20 },
   KubernetesCluster,
 );
 
