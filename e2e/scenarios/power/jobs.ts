@@ -55,9 +55,7 @@ export async function cutAfterJob(
     console.log(`        (${victim.machine.name} lost power ${delayMs} ms after COMPLETED)`);
 
     await openGate(`${name}-cut`, [controller.machine]);
-    // Otherwise SLURM waits minutes for the job's epilog, and the follower starts only after the node has returned.
-    for (const change of [["State=DOWN", "Reason=off"], ["State=RESUME"]])
-      await controller.machine.run(["scontrol", "update", `NodeName=${victim.name}`, ...change]);
+    await abandonEpilog(controller.machine, victim);
     await victim.machine.start();
     const damaged = await findDamaged(controller.machine, expected);
     await cluster.eventually(
@@ -71,6 +69,15 @@ export async function cutAfterJob(
     return damaged;
   }
   return expect.fail(`the host is too busy to cut the power within ${WITHIN_MS} ms; stop other work on it`);
+}
+
+/** Otherwise SLURM waits minutes for the job's epilog, and the follower starts only after the node has returned. */
+async function abandonEpilog(controller: Machine, victim: LabNode): Promise<void> {
+  const update = ["scontrol", "update", `NodeName=${victim.name}`];
+  await controller.run([...update, "State=DOWN", "Reason=off"]);
+  const { exitCode, stderr } = await controller.exec([...update, "State=RESUME"]);
+  // A response that the node sent just before the cut can have resumed it already.
+  if (exitCode !== 0) expect(stderr).to.include("Invalid node state specified");
 }
 
 async function start(cluster: PowerCluster, victim: LabNode, kind: JobKind, name: string): Promise<string> {
