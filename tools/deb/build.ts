@@ -68,9 +68,9 @@ try {
 
 async function build(name: PackageName, versions: Versions, args: Args): Promise<string> {
   const kubernetes = await kubernetesOf(name, args.kubernetes);
-  // The suffix sorts it after the default package of the same release, so that dpkg treats it as an upgrade.
+  // The suffix sorts a step's package before the default package of the same release, which has the newest Kubernetes.
   const isOther = name === "cluster-os-kubernetes" && args.kubernetes !== undefined;
-  const suffix = isOther ? `+k${kubernetes?.slice(1)}` : "";
+  const suffix = isOther ? `~k${kubernetes?.slice(1)}` : "";
   const version = versions.release + suffix;
   const file = `${name}_${version}_${TARGET.debian}.deb`;
   const work = await mkdtemp(join(tmpdir(), "cluster-os-deb-"));

@@ -74,7 +74,7 @@ describe("a release", function () {
   };
 
   it("has the packages of other Kubernetes versions beside the bundle, if asked", async () => {
-    const nameOf = (minor: string) => `cluster-os-kubernetes_1.2.3+k${minor.slice(1)}.0_amd64.deb`;
+    const nameOf = (minor: string) => `cluster-os-kubernetes_1.2.3~k${minor.slice(1)}.0_amd64.deb`;
     const build = async (minor: string, out: string) => {
       cpSync(dist("cluster-os-kubernetes_1.2.3_amd64.deb"), join(out, nameOf(minor)));
       return join(out, nameOf(minor));

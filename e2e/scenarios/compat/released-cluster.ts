@@ -1,11 +1,11 @@
 /** Boots a cluster of a release, and has the checks that every upgrade from one must pass. */
-import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { DEFAULT_LAN, findArtifacts, treeBuilds, type Lab, type Machine } from "@cluster-os/lab";
+import { findArtifacts, treeBuilds, type Lab, type Machine } from "@cluster-os/lab";
 import type { Cluster } from "@cluster-os/lab-cluster";
 import { expect } from "chai";
 import { execa } from "execa";
 import { kubectl, kubectlJson } from "../../support/cluster-os.ts";
+import { bootPackages } from "../../support/kubernetes-upgrade.ts";
 import { clusterNodes, meshAddressOf } from "../../support/nodes.ts";
 import { eventually, MINUTE_MS } from "../../support/scenario.ts";
 import { autopilotLeader, rolesOf, waitUntilHealthy, statuses } from "../../support/health.ts";
@@ -20,11 +20,13 @@ export const REPOSITORY: string = join(import.meta.dirname, "../../..");
 /** Only the operators' images have a version in their tag. */
 const IMAGE_VERSION = /\/cluster-os\/[a-z-]+:(\d+\.\d+\.\d+)-/;
 
+const KUBERNETES = "cluster-os-kubernetes";
+
 export interface Build {
   /** Undefined for the checkout. */
   readonly release: Release | undefined;
   readonly debs: readonly string[];
-  /** The version of each package. */
+  /** The version of each package on a node that has installed this build. */
   readonly versions: Readonly<Record<string, string>>;
 }
 
@@ -37,7 +39,7 @@ export interface Builds {
 /** Boots the release's packages on the checkout's Debian tree, and waits until the cluster is healthy. */
 export async function bootRelease(cluster: Cluster, release: Release): Promise<Builds> {
   const { lab, driver } = cluster;
-  const { nodes, timeoutScale, reuse } = cluster.spec;
+  const { reuse } = cluster.spec;
   const { features } = release;
   if (reuse) throw new Error("this scenario boots a release, so it cannot use a running lab; leave out LAB");
   await cluster.down();
@@ -49,14 +51,12 @@ export async function bootRelease(cluster: Cluster, release: Release): Promise<B
   await execa(process.execPath, ["tools/deb/build.ts", ...packagesOf(release)], options);
   const artifacts = await findArtifacts(REPOSITORY, process.env, driver, features);
 
-  const lines = [`joinKey: ${randomBytes(32).toString("base64")}`, `expect: ${nodes}`];
-  if (timeoutScale !== undefined) lines.push(`timeoutScale: ${timeoutScale}`);
-  const config = `${lines.join("\n")}\n`;
-  await lab.up({ ...artifacts, debs: released, features, nodes, config, lan: DEFAULT_LAN });
-  // It finds the machines running, and only waits.
-  await cluster.up();
+  await bootPackages(cluster, released, features);
   await waitUntilHealthy(lab);
-  return { last: await readBuild(last, LAST_RELEASE), current: await readBuild(artifacts.debs) };
+  const [before, after] = [await readBuild(last, LAST_RELEASE), await readBuild(artifacts.debs)];
+  // The checkout's bundle has another Kubernetes version, so it leaves that package as it is.
+  const kept = { [KUBERNETES]: before.versions[KUBERNETES] ?? expect.fail("the release has no Kubernetes") };
+  return { last: before, current: { ...after, versions: { ...after.versions, ...kept } } };
 }
 
 async function readBuild(debs: readonly string[], release?: Release): Promise<Build> {

@@ -4,13 +4,13 @@ import type { ClusterStatus } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import { execa } from "execa";
 import { clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
 import {
-  buildNext,
+  bootWithReleasedKubernetes,
+  buildKubernetes,
   copyToMachine,
   kubeletVersions,
-  NEWEST,
+  releasedKubernetes,
   STEPS,
   upgradeStatus,
   waitForKubeProxy,
@@ -38,7 +38,7 @@ interface Pod {
 
 const cluster = scenario({ nodes: 4, minutes: 55, diskGib: 15 });
 
-describe(`an upgrade of Kubernetes through every minor version to ${NEWEST}`, function () {
+describe("an upgrade of Kubernetes through every minor version", function () {
   this.timeout(65 * MINUTE_MS);
 
   const { lab } = cluster;
@@ -59,10 +59,10 @@ describe(`an upgrade of Kubernetes through every minor version to ${NEWEST}`, fu
 
   before("five machines boot, and the packages of the later versions are built", async function () {
     this.timeout(120 * MINUTE_MS);
-    ({ file, version } = await buildNext(NEWEST));
+    ({ file, version } = await buildKubernetes());
     steps = [];
-    for (const minor of STEPS) steps.push(await buildNext(minor));
-    await cluster.boot();
+    for (const minor of STEPS) steps.push(await buildKubernetes(minor));
+    await bootWithReleasedKubernetes(cluster);
     machines = await machinesByRole(lab);
     expect(await configuration()).to.include("ControlPlaneKubeletLocalMode");
     await applyExample();
@@ -241,15 +241,8 @@ describe(`an upgrade of Kubernetes through every minor version to ${NEWEST}`, fu
   });
 
   it("rejects a downgrade", async () => {
-    const older = (await execa(process.execPath, [join(ROOT, "tools/deb/build.ts"), "cluster-os-kubernetes"]))
-      .stdout;
-    await copyToMachine(server(), older.trim());
-    const { exitCode, stderr } = await server().exec([
-      "cluster-os",
-      "upgrade",
-      "kubernetes",
-      `/root/${basename(older.trim())}`,
-    ]);
+    const older = await copyToMachine(server(), (await releasedKubernetes()).file);
+    const { exitCode, stderr } = await server().exec(["cluster-os", "upgrade", "kubernetes", older]);
     expect(exitCode).to.equal(1);
     expect(stderr).to.include("cannot be downgraded");
   });

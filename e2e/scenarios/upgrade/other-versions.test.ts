@@ -1,15 +1,14 @@
-import { randomBytes } from "node:crypto";
-import { basename } from "node:path";
-import { DEFAULT_LAN, findArtifacts, type Machine } from "@cluster-os/lab";
+import type { Machine } from "@cluster-os/lab";
 import { LAST_RELEASE, releasedPackages } from "@cluster-os/tools/released-packages";
 import { expect } from "chai";
 import { must } from "../../support/cluster-os.ts";
 import { statusOf } from "../../support/health.ts";
 import {
-  buildNext,
+  bootWithReleasedKubernetes,
+  buildKubernetes,
   copyToMachine,
   kubeletVersions,
-  NEWEST,
+  releasedKubernetes,
   upgradeStatus,
   waitForKubeProxy,
   type KubernetesPackage,
@@ -31,7 +30,7 @@ describe("a PC that was installed with another Kubernetes version", function () 
 
   before("the package of the newest version is built", async function () {
     this.timeout(60 * MINUTE_MS);
-    newest = await buildNext(NEWEST);
+    newest = await buildKubernetes();
   });
 
   after(tearDownLab);
@@ -42,7 +41,7 @@ describe("a PC that was installed with another Kubernetes version", function () 
     let blocked: Machine;
 
     before("one server boots", async () => {
-      await cluster.boot();
+      await bootWithReleasedKubernetes(cluster);
       server = await lab.machine(1);
       version = (await server.run(["cat", VERSION_FILE])).trim();
       await requireApproval();
@@ -74,22 +73,14 @@ describe("a PC that was installed with another Kubernetes version", function () 
   });
 
   describe("in a new cluster of the newest version", () => {
-    let older = "";
-
     before(keepJournalsIfFailed);
     before("one server boots", async () => {
-      await cluster.down();
-      const artifacts = await findArtifacts(REPOSITORY, process.env, cluster.driver, []);
-      older = artifacts.debs.find(isKubernetes) ?? expect.fail("the lab has no Kubernetes package");
-      const debs = artifacts.debs.map((deb) => (deb === older ? newest.file : deb));
-      const config = `joinKey: ${randomBytes(32).toString("base64")}\nexpect: 1\n`;
-      await lab.up({ ...artifacts, debs, features: [], nodes: 1, config, lan: DEFAULT_LAN });
-      await cluster.up();
+      await cluster.boot();
       await requireApproval();
     });
 
     it("installs the cluster's version before it joins", async () => {
-      await addPc([older]);
+      await addPc([(await releasedKubernetes()).file]);
       await expectCluster(newest.version, 2);
       expect((await upgradeStatus()).state).to.equal("none");
     });
@@ -129,10 +120,6 @@ describe("a PC that was installed with another Kubernetes version", function () 
     return machine;
   }
 });
-
-function isKubernetes(deb: string): boolean {
-  return basename(deb).startsWith("cluster-os-kubernetes_");
-}
 
 async function requireApproval(): Promise<void> {
   const patch = JSON.stringify({ spec: { admission: { mode: "Approve" } } });

@@ -3,7 +3,8 @@ import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { must } from "../../support/cluster-os.ts";
 import {
-  buildNext,
+  bootWithReleasedKubernetes,
+  buildKubernetes,
   copyToMachine,
   kubeletVersions,
   NEXT,
@@ -25,8 +26,8 @@ describe(`a server that loses power during an upgrade of Kubernetes to ${NEXT}`,
 
   before("three machines boot, and the package of the next version is built", async function () {
     this.timeout(40 * MINUTE_MS);
-    target = await buildNext();
-    await cluster.boot();
+    target = await buildKubernetes(NEXT);
+    await bootWithReleasedKubernetes(cluster);
     machines = await lab.machines();
   });
 

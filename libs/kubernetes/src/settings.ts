@@ -5,6 +5,7 @@ import type { Timeouts } from "@cluster-os/std";
 /** This registry name does not resolve. Images come with the package, and a pull of a missing one fails at once. */
 export const IMAGE_REPOSITORY = "registry.local";
 export const PAUSE_IMAGE = `${IMAGE_REPOSITORY}/pause:3.10.1`;
+/** The tag is not the program's version. It never changes, because the Kubernetes package of every release has to provide it. */
 export const COREDNS_IMAGE = `${IMAGE_REPOSITORY}/cluster-os/coredns:v1.14.3`;
 
 /** The name under which every node reaches the API. It resolves to the node's local balancer. */
