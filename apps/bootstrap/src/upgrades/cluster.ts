@@ -45,10 +45,14 @@ export class UpgradeCluster {
 
   readonly pause = (): string | undefined => this.controlPlane.autopilot?.pause;
 
-  /** Describes a problem with etcd or an API server; undefined while all are healthy. */
-  readonly controlPlaneProblem = async (signal = this.deadline()): Promise<string | undefined> => {
+  /** Describes a problem with etcd or an API server; undefined while all are healthy. `among` names the API servers that count. */
+  readonly controlPlaneProblem = async (
+    signal = this.deadline(),
+    among?: readonly string[],
+  ): Promise<string | undefined> => {
     const { distribution, view, self } = this.context;
-    return controlPlaneProblem(await namedMembers(distribution, view, signal), unreadyServers(view, self));
+    const unready = unreadyServers(view, self).filter((name) => among?.includes(name) ?? true);
+    return controlPlaneProblem(await namedMembers(distribution, view, signal), unready);
   };
 
   readonly holders = (names: readonly string[]): readonly Holder[] =>

@@ -101,7 +101,9 @@ async function decide(
     hasPackage: responseOf(node.name, "package")?.state === "done",
     hasControlPlane: node.role === "worker" || responseOf(node.name, "control-plane")?.state === "done",
   }));
-  const healthProblem = await cluster.controlPlaneProblem(signal);
+  // A server that has not joined Kubernetes may have a newer version, and then waits for this upgrade.
+  const joined = nodes.map(({ name }) => name);
+  const healthProblem = await cluster.controlPlaneProblem(signal, joined);
   const { work, advances, ...status } = planUpgrade({
     desired,
     nodes,

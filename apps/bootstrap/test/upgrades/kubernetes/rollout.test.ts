@@ -25,6 +25,7 @@ describe("the leader of a Kubernetes upgrade", () => {
   let stored: StoredUpgrade | undefined;
   let hasConflict: boolean;
   let controlPlaneProblem: string | undefined;
+  let unreadyServers: string[];
   /** Overrides the nodes' responses. By default each node completes an order immediately. */
   let respond: ((to: string) => Promise<UpgradeProgress>) | undefined;
   let orders: string[];
@@ -54,7 +55,8 @@ describe("the leader of a Kubernetes upgrade", () => {
   };
   const unexpected = (): never => expect.fail("a Kubernetes upgrade takes no node out of service");
   const cluster: RolloutCluster = {
-    controlPlaneProblem: () => Promise.resolve(controlPlaneProblem),
+    controlPlaneProblem: async (_signal, among) =>
+      controlPlaneProblem ?? unreadyServers.find((name) => among?.includes(name) ?? true),
     pause: () => undefined,
     record: async (event) => void recorded.push(event),
     ...{
@@ -89,6 +91,7 @@ describe("the leader of a Kubernetes upgrade", () => {
   beforeEach(() => {
     nodes = [1, 2, 3].map(nodeAt);
     now = 0;
+    unreadyServers = [];
     [etcdVersion, snapshotFailure, snapshots] = ["3.6.18", undefined, []];
     [stored, hasConflict, controlPlaneProblem, orders, recorded, respond] = [
       DESIRED,
@@ -184,6 +187,15 @@ describe("the leader of a Kubernetes upgrade", () => {
       controlPlaneProblem = "etcd on n-2 is not responding";
       expect(await run(3)).to.deep.equal(["waiting"]);
       expect([stored?.version, orders]).to.deep.equal([NEW, []]);
+    });
+
+    it("waits for a server that has joined, but not for one that waits for the upgrade to join", async () => {
+      unreadyServers = ["n-2", "n-4"];
+      expect((await run(4)).at(-1)).to.equal("waiting");
+      expect(snapshots).to.deep.equal([]);
+      unreadyServers = ["n-4"];
+      await run(60);
+      expect([stored?.state, versions()]).to.deep.equal(["done", Array(3).fill("v1.37.3")]);
     });
 
     it("upgrades nothing until the snapshot has succeeded", async () => {
