@@ -16,7 +16,7 @@ import { WriteStream } from "../../support/write-stream.ts";
 import { EVERY_FEATURE, FeatureCluster, itKeepsDataAndWork, itRunsNewWork } from "./feature-cluster.ts";
 import { Rollout } from "./rollout.ts";
 
-const cluster = scenario({ ...EVERY_FEATURE, minutes: 75 }, FeatureCluster);
+const cluster = scenario({ ...EVERY_FEATURE, minutes: 55 }, FeatureCluster);
 
 describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every feature gets the new Kubernetes`, function () {
   this.timeout(90 * MINUTE_MS);
