@@ -128,6 +128,8 @@ function startServer(directory: string, etcdPort: number, port: number) {
     "secure-port": String(port),
     "bind-address": "127.0.0.1",
     "advertise-address": "127.0.0.1",
+    // The reconciler of the Service "kubernetes" rejects a loopback address.
+    "endpoint-reconciler-type": "none",
     "cert-dir": file("certificates"),
     "client-ca-file": file("ca.crt"),
     "tls-cert-file": file("server.crt"),
