@@ -1,3 +1,4 @@
+import { ClusterStatus } from "@cluster-os/api";
 import { expect } from "chai";
 import { reachHub } from "../../support/jupyter.ts";
 import { MINUTE_MS } from "../../support/scenario.ts";
@@ -17,8 +18,10 @@ export class ServerCluster extends PowerCluster {
     await super.recover();
     await reachHub(this.lab, this.first.machine, 8 * MINUTE_MS);
     const check = async (): Promise<void> => {
-      const status = await this.first.machine.run(["cluster-os", "status", "--json"]);
-      expect(JSON.parse(status)).to.have.property("problems").that.deep.equals([]);
+      const output = await this.first.machine.run(["cluster-os", "status", "--json"]);
+      const { nodes, controlPlane } = ClusterStatus.parse(JSON.parse(output));
+      expect(nodes.map(({ status }) => status)).to.deep.equal(this.machines.map(() => "healthy"));
+      expect(controlPlane.voters.filter(({ healthy }) => !healthy)).to.deep.equal([]);
     };
     await this.eventually("a status without problems", check, 8 * MINUTE_MS);
   }
