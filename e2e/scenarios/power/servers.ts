@@ -18,7 +18,7 @@ export class ServerCluster extends PowerCluster {
     await super.recover();
     await reachHub(this.lab, this.first.machine, 8 * MINUTE_MS);
     const check = async (): Promise<void> => {
-      const output = await this.first.machine.run(["cluster-os", "status", "--json"]);
+      const output = await this.first.machine.run(["cluster-os", "status", "--output=json"]);
       const { nodes, controlPlane } = ClusterStatus.parse(JSON.parse(output));
       expect(nodes.map(({ status }) => status)).to.deep.equal(this.machines.map(() => "healthy"));
       expect(controlPlane.voters.filter(({ healthy }) => !healthy)).to.deep.equal([]);
