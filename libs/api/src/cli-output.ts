@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { NodeProduct } from "./cluster-node/node-product.ts";
 
 /** A member's health as seen by the other members. */
 export const MemberHealth = z.enum(["healthy", "suspect", "failed", "left"]);
@@ -88,8 +89,36 @@ export const ClusterStatusNode = z.object({
   address: z.string().describe("The node's mesh address."),
   roles: z.array(z.string()).describe("The node's roles."),
   status: MemberHealth.describe("The node's state, as seen by the responding node."),
+  isUnseen: z
+    .boolean()
+    .optional()
+    .describe("True if the responding node has had no contact with this node since it started."),
+  kubernetes: z.string().optional().describe("The state of Kubernetes on a live node, for example `ready`."),
+  description: z.string().optional().describe("The text from `cluster-os describe`."),
+  product: NodeProduct.optional().describe("The PC, as its firmware describes it."),
 });
 export type ClusterStatusNode = z.infer<typeof ClusterStatusNode>;
+
+export const ClusterProblem = z.object({
+  kind: z.string().describe("A machine-readable code."),
+  node: z.string().optional().describe("The node that it concerns, if any."),
+  message: z.string().describe("What is wrong."),
+});
+export type ClusterProblem = z.infer<typeof ClusterProblem>;
+
+const ServiceState = z.object({
+  state: z
+    .enum(["ready", "not-ready", "not-responding", "unknown"])
+    .describe("`not-responding`: a test request failed. `unknown`: there is no current report."),
+  summary: z.string().describe("The state in words, with figures if it is ready."),
+});
+
+export const ServiceStates = z.object({
+  storage: ServiceState.optional().describe("Shared storage."),
+  slurm: ServiceState.optional().describe("SLURM."),
+  hub: ServiceState.optional().describe("JupyterHub."),
+});
+export type ServiceStates = z.infer<typeof ServiceStates>;
 
 /** `cluster-os status -o json`: the cluster as seen by the responding node. */
 export const ClusterStatus = z.object({
@@ -99,6 +128,15 @@ export const ClusterStatus = z.object({
     .describe("The cluster ID, which is the hash of the genesis record. Absent until a cluster exists."),
   nodes: z.array(ClusterStatusNode).describe("Every admitted node, lowest index first."),
   controlPlane: ControlPlaneStatus.describe("The state of the control plane."),
+  services: ServiceStates.optional().describe("The services that the cluster is known to have."),
+  problems: z
+    .array(ClusterProblem)
+    .optional()
+    .describe("Everything that is wrong, or is not known to work. Empty if the cluster is healthy."),
+  notices: z
+    .array(ClusterProblem)
+    .optional()
+    .describe("What deserves attention although the cluster works, such as an end of support."),
 });
 export type ClusterStatus = z.infer<typeof ClusterStatus>;
 

@@ -4,6 +4,7 @@
  */
 export {
   AutopilotStatus,
+  ClusterProblem,
   ClusterStatus,
   ClusterStatusNode,
   ControlPlaneMember,
@@ -16,6 +17,7 @@ export {
   MemberListEntry,
   MemberListStatus,
   ramText,
+  ServiceStates,
 } from "./cli-output.ts";
 export {
   CLUSTER_CONFIGURATION_API_VERSION,
@@ -56,8 +58,14 @@ export {
   NodeCapabilities,
   nodeIndexObject,
   nodeLeaseObject,
+  describePc,
+  NODE_DESCRIPTION_MAX,
+  NodeProduct,
   operatorPolicyObjects,
   pendingNodeObject,
+  plainLine,
+  PRODUCT_ANNOTATION,
+  PRODUCT_TEXT_MAX,
   quarantinePatch,
   wantsRole,
   whyNoNvidiaDriver,
@@ -66,6 +74,7 @@ export {
   type ClusterNodeSpec,
   type ClusterNodeStatus,
   type NodeRoleName,
+  type PcDetails,
   type WithRoles,
   type WorkloadRole,
 } from "./cluster-node/index.ts";

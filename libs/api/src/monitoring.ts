@@ -1,5 +1,6 @@
 import { parseJson } from "@cluster-os/std";
 import { z } from "zod";
+import { plainLine } from "./cluster-node/node-product.ts";
 import { unknownSince } from "./resources/condition.ts";
 
 /** On the mesh address. They differ from the usual ports, which an administrator's own Prometheus and exporter may have. */
@@ -10,7 +11,7 @@ export const OVERVIEW_PATH = "/run/cluster-os/overview.json";
 const OVERVIEW_LIFE_MS = 120_000;
 
 /** Sanitized, because the text comes from another node and is printed on a terminal. */
-const Line = z.string().transform((text) => text.replaceAll(/\p{Cc}/gu, " ").slice(0, 200));
+const Line = z.string().transform((text) => plainLine(text, 600));
 
 /** The cluster at a glance, for `status` and the status screen. A service that the cluster does not have is absent. */
 export const ClusterOverview = z.object({

@@ -6,5 +6,6 @@ export { readMemoryBytes } from "./memory.ts";
 export { rejectsModulesOf } from "./secure-boot.ts";
 export { countCpus, hostArchitecture } from "./cpus.ts";
 export { readVersions, type HostVersions } from "./versions.ts";
+export { readProduct } from "./product.ts";
 export { readLinks } from "./links.ts";
 export * from "./deprecated.ts";

@@ -7,6 +7,7 @@ import { Condition } from "../resources/condition.ts";
 import { listMap } from "../resources/lists.ts";
 import type { ResourceMetadata } from "../resources/metadata.ts";
 import { NodeCapabilities } from "./node-capabilities.ts";
+import { NODE_DESCRIPTION_MAX } from "./node-product.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
 import { SlurmNodeStatus } from "../slurm/schema/node-status.ts";
 import { CLUSTER_NODE_PAGE } from "./page.ts";
@@ -115,6 +116,11 @@ const Spec = z
         "The administrator's decision on the node. `Approved` admits a pending node (condition Member is False, reason Pending). " +
           "`Revoked` permanently removes the node from the mesh and from Kubernetes, even without its cooperation, and deletes this object.",
       ),
+    description: z
+      .string()
+      .max(NODE_DESCRIPTION_MAX)
+      .optional()
+      .describe("Where to find the PC, for example `room 2, left`. `cluster-os status` and alerts show it."),
     unschedulable: z
       .boolean()
       .optional()

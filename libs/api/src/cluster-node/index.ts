@@ -2,6 +2,7 @@ export * from "./architecture.ts";
 export * from "./cluster-node.ts";
 export * from "./node-capabilities.ts";
 export * from "./node-objects.ts";
+export * from "./node-product.ts";
 export * from "./node-roles.ts";
 export * from "./nvidia-cards.ts";
 export * from "./operator-policy.ts";

@@ -1,12 +1,14 @@
 import { ENVIRONMENTS_LABEL, ENVIRONMENTS_LABEL_VALUE } from "../environments/names.ts";
 import type { ResourcePage } from "../resources/resource-definition.ts";
 import { STORAGE_LABEL, STORAGE_LABEL_VALUE } from "../storage/names.ts";
+import { PRODUCT_ANNOTATION } from "./node-product.ts";
 import { APPLY_ROLES_ANNOTATION, NODE_ROLES } from "./node-roles.ts";
 
 export const CLUSTER_NODE_PAGE: ResourcePage = {
   introduction: [
     "bootstrap on the servers creates it when a node is admitted. node-agent on that node updates its status, and " +
-      "cannot change any other node's.",
+      "cannot change any other node's. The servers store the PC's make, model and serial number in the annotation " +
+      `\`${PRODUCT_ANNOTATION}\`.`,
   ],
   sections: [
     "## Conditions",
