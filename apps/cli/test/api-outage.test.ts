@@ -118,9 +118,10 @@ describe("commands during an outage of the API", () => {
     expect(machine.ran).to.have.length(1);
   });
 
-  for (const [cause, probe, exitCode] of [
-    ["an outage", CONNECTION_REFUSED, 0],
-    ["another error", OBJECT, 1],
+  for (const [cause, probe, failures, exitCode] of [
+    ["an outage", CONNECTION_REFUSED, [1, 1], 0],
+    ["one closed connection", OBJECT, [1], 0],
+    ["a lasting error", OBJECT, [1, 1], 1],
   ] as const)
     it(`\`drain\` exits with ${exitCode} after ${cause} during the eviction`, async () => {
       const { lab, machine } = labWith(({ path }) => {
@@ -129,7 +130,7 @@ describe("commands during an outage of the API", () => {
       });
       const voters = [{ index: 1, name: NAMES[0], healthy: true }];
       machine.response = nodeStatus(1, { controlPlane: { voters, learners: [] } });
-      const evictions = [1];
+      const evictions = [...failures];
       machine.run = () => Promise.resolve(evictions.shift() ?? 0);
       expect((await type(`drain ${NAMES[1]}`, { lab })).exitCode).to.equal(exitCode);
     });

@@ -100,7 +100,7 @@ describe("cluster-os drain", () => {
 
   it("reduces the number of voters only with --anyway", async () => {
     const [held, forced] = [
-      server(1, { held: SECOND, reason: "no worker is healthy" }),
+      server(1, { held: SECOND, reason: "no worker is healthy" }, [FIRST, SECOND]),
       server(1, {}, [FIRST]),
     ];
     const { exitCode, stderr } = await type(`drain ${SECOND}`, { lab: new FakeLab(held) });
@@ -124,14 +124,12 @@ describe("cluster-os drain", () => {
   it("waits for a temporarily unhealthy worker", async () => {
     const machine = server(1, { held: SECOND, reason: "no worker is healthy" });
     const { response: healthy } = server(1, {}, [FIRST, NAMES[2]]);
-    // Three polls find a server for the storage check, the cordon and the eviction.
-    machine.queuedResponses.push(
-      machine.response,
-      machine.response,
-      machine.response,
-      machine.response,
-      healthy,
-    );
+    const held = machine.response;
+    machine.run = () => {
+      // The first polls after the eviction only find a server.
+      machine.queuedResponses.push(held, held, held, held, held, healthy);
+      return Promise.resolve(0);
+    };
     const { exitCode, stdout } = await type(`drain ${SECOND}`, { lab: new FakeLab(machine) });
     expect(exitCode).to.equal(0);
     expect(stdout).to.include("no worker is healthy").and.include(`${SECOND} can be powered off`);
@@ -145,7 +143,9 @@ describe("cluster-os drain", () => {
     });
     expect(exitCode).to.equal(1);
     expect(stdout.match(/n-dddddddddd is becoming a server/g)).to.have.length(1);
-    expect(stderr).to.include(`${SECOND} is still a control-plane node: n-dddddddddd is becoming a server`);
+    expect(stderr).to.include(
+      `powered off yet: it is still a control-plane node: n-dddddddddd is becoming a server`,
+    );
   });
 
   it("keeps waiting while a node that reports being a worker is still a voter", async () => {
@@ -156,7 +156,7 @@ describe("cluster-os drain", () => {
       secondsPerClockRead: 100,
     });
     expect(exitCode).to.equal(1);
-    expect(stderr).to.include(`${SECOND} is still a control-plane node: ${SECOND} is becoming a worker`);
+    expect(stderr).to.include(`it is still a control-plane node: ${SECOND} is becoming a worker`);
   });
 
   it("undoes everything with --end", async () => {

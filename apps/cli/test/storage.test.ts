@@ -28,9 +28,11 @@ describe("drain with shared storage", () => {
   it("finishes on a server that the command demotes, with the kubelet's credentials", async () => {
     const { machine } = cluster(filesystem(3));
     const controlPlane = { voters: [{ index: 2, name: SECOND, healthy: true }], learners: [] };
-    machine.run = () => {
-      machine.response = nodeStatus(1, { role: "worker", controlPlane });
-      return Promise.resolve(0);
+    const { respond } = machine;
+    machine.respond = (call) => {
+      if (JSON.stringify(call.body ?? "").includes("anyway"))
+        machine.response = nodeStatus(1, { role: "worker", controlPlane });
+      return respond(call);
     };
     const connect = machine.kubernetes;
     const accesses: unknown[] = [];

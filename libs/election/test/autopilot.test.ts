@@ -26,6 +26,8 @@ interface Case {
   /** Nodes whose Kubernetes is older than the servers'. */
   readonly outdated?: readonly number[];
   readonly retiring?: readonly number[];
+  /** Nodes that retire for maintenance. */
+  readonly drained?: readonly number[];
   /** Retiring nodes whose demotion an administrator forced. */
   readonly forced?: readonly number[];
   readonly zones?: Readonly<Record<number, string>>;
@@ -303,6 +305,86 @@ const cases: readonly Case[] = [
     action: "demote 1",
   },
   {
+    name: "a drained server of three nodes stays a voter",
+    nodes: [1, 2, 3],
+    drained: [1],
+    servers: [1, 2, 3],
+    action: "none",
+    reason: `${nodeName(id(1))} is drained and remains an etcd member, because there is no other node`,
+    held: 1,
+  },
+  {
+    name: "a drained server stays a voter while it is off",
+    nodes: [1, 2, 3],
+    drained: [1],
+    failed: { 1: 0 },
+    servers: [1, 2, 3],
+    unresponsive: { 1: 0 },
+    action: "none",
+    reason: `${nodeName(id(1))} has failed, and there is no other node: it remains an etcd member in case it returns`,
+  },
+  {
+    name: "two drained servers stay voters",
+    nodes: [1, 2, 3],
+    drained: [1, 2],
+    servers: [1, 2, 3],
+    action: "none",
+    held: 1,
+  },
+  {
+    name: "a spare worker replaces a drained server",
+    nodes: [1, 2, 3, 4],
+    drained: [1],
+    servers: [1, 2, 3],
+    action: "promote 4",
+  },
+  {
+    name: "a drained server is demoted before one that leaves",
+    nodes: [1, 2, 3, 4],
+    drained: [1],
+    retiring: [2],
+    servers: [1, 2, 3, 4],
+    action: "demote 1",
+  },
+  {
+    name: "a drained worker is no spare",
+    nodes: [1, 2, 3, 4],
+    drained: [1, 4],
+    servers: [1, 2, 3],
+    action: "none",
+    held: 1,
+  },
+  {
+    name: "a drained worker does not shrink five voters to three",
+    nodes: [1, 2, 3, 4, 5, 6, 7],
+    drained: [7],
+    servers: [1, 2, 3, 4, 5],
+    action: "none",
+  },
+  {
+    name: "a drained worker does not grow three voters to five",
+    nodes: [1, 2, 3, 4, 5, 6, 7],
+    drained: [7],
+    servers: [1, 2, 3],
+    action: "none",
+  },
+  {
+    name: "two voters do not wait for a drained worker",
+    nodes: [1, 2, 3],
+    drained: [3],
+    servers: [1, 2],
+    action: "demote 2",
+  },
+  {
+    name: "a drained server does not block a forced retirement",
+    nodes: [1, 2, 3, 4, 5, 6, 7, 8],
+    drained: [1, 6, 7, 8],
+    retiring: [2],
+    forced: [2],
+    servers: [1, 2, 3, 4, 5],
+    action: "demote 2",
+  },
+  {
     name: "the last server cannot retire without another",
     nodes: [1],
     retiring: [1],
@@ -554,7 +636,8 @@ function observedOf(one: Case): AutopilotObserved {
         isAlive: failedAt === undefined,
         isReady: failedAt === undefined,
         isOutdated: one.outdated?.includes(number) ?? false,
-        isRetiring: one.retiring?.includes(number) ?? false,
+        isRetiring: [...(one.retiring ?? []), ...(one.drained ?? [])].includes(number),
+        isDrained: one.drained?.includes(number) ?? false,
         mayReduce: one.forced?.includes(number) ?? false,
         setbacks: one.setbacks?.[number] ?? 0,
         ...(one.zones?.[number] !== undefined && { zone: one.zones[number] }),
@@ -592,6 +675,7 @@ function anyObserved(): fc.Arbitrary<AutopilotObserved> {
     healthySince: fc.integer({ min: 0, max: NOW }),
     isOutdated: fc.boolean(),
     isRetiring: fc.boolean(),
+    isDrained: fc.boolean(),
     mayReduce: fc.boolean(),
     unresponsive: since,
     isServer: fc.boolean(),
@@ -618,6 +702,7 @@ function anyObserved(): fc.Arbitrary<AutopilotObserved> {
       zones: table(({ zone }) => zone),
       outdated: pick(({ isOutdated }) => isOutdated),
       retiring: pick(({ isRetiring }) => isRetiring),
+      drained: pick(({ isRetiring, isDrained, mayReduce }) => isRetiring && isDrained && !mayReduce),
       forced: pick(({ mayReduce }) => mayReduce),
       servers: servers.length > 0 ? servers : [1],
       voters: pick(({ isVoter }) => isVoter),

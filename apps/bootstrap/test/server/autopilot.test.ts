@@ -36,6 +36,7 @@ class Fixture {
   readonly kubelets = new Map(all.map((nodeId) => [nodeName(nodeId), "v1.34.4"]));
   readonly zones = new Map<string, string>();
   readonly workersOnly = new Set<string>();
+  readonly retiring = new Map<string, Retiring>();
   heedsZones = true;
   blocker: string | undefined;
   signed: number[] = [];
@@ -103,7 +104,7 @@ class Fixture {
 
   #store() {
     return {
-      retiring: () => Promise.resolve(new Map<string, Retiring>()),
+      retiring: () => Promise.resolve(this.retiring),
       kubelets: () => Promise.resolve(this.kubelets),
       zones: () => Promise.resolve(this.zones),
       workersOnly: () => Promise.resolve(new Set(this.workersOnly)),
@@ -155,6 +156,17 @@ describe("autopilot on a server", () => {
     await fixture.run(60);
     expect(fixture.roles.epoch).to.equal(0);
     expect(fixture.autopilot.view?.plan.reason).to.equal("the control plane needs no changes");
+  });
+
+  it("keeps three servers while one is drained, unless it is forced out or leaves", async () => {
+    const fixture = new Fixture();
+    fixture.retiring.set(nodeName(c), "when-replaced").set(nodeName(d), "when-replaced");
+    await fixture.run(60);
+    expect(fixture.roles.servers).to.deep.equal([a, b, c]);
+    expect(fixture.autopilot.planRetirement(c, false)?.reason).to.include("should be demoted");
+    fixture.retiring.set(nodeName(c), "anyway");
+    await fixture.run(2);
+    expect(fixture.roles.servers).to.deep.equal([a, b]);
   });
 
   it("removes a failed server even if the passes of a slow node are 40 s apart", async () => {

@@ -56,7 +56,7 @@ export function candidates(observed: AutopilotObserved, now: Instant): Candidate
 }
 
 /**
- * Picks the server to demote: retiring, opted out, unfit, in the fullest zone, on worse hardware, or with the
+ * Picks the server to demote: drained, retiring, opted out, unfit, in the fullest zone, on worse hardware, or with the
  * highest index.
  */
 export function leastNeeded(observed: AutopilotObserved, serving: readonly NodeId[]): NodeId {
@@ -66,6 +66,8 @@ export function leastNeeded(observed: AutopilotObserved, serving: readonly NodeI
     const node = known.get(nodeId);
     const limits = node?.limits;
     return [
+      // It may be powered off at any moment.
+      Number(node?.isDrained === true),
       node?.isRetiring === false ? 0 : 1,
       Number(isOptedOut(limits)),
       Number(isUnfit(limits)),

@@ -19,6 +19,8 @@ export interface AutopilotNode {
   readonly failedSince?: Instant;
   /** Whether the node should give up the control plane, because it is drained or about to leave. */
   readonly isRetiring: boolean;
+  /** Whether it retires only for maintenance. It is expected back, so the control plane does not shrink for it. */
+  readonly isDrained?: boolean;
   /** Whether an administrator allowed its demotion even without a replacement. */
   readonly mayReduce?: boolean;
   /** Whether its Kubernetes has an older minor version than the servers', which prevents it from joining them. */

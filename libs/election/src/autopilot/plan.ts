@@ -4,7 +4,13 @@ import { canBeServer, isOptedOut } from "../fitness.ts";
 import { voterCount } from "../voter-count.ts";
 import { candidates, crowdedZone, leastNeeded, type Candidates } from "./choice.ts";
 import { findHandover } from "./handover.ts";
-import type { AutopilotAction, AutopilotObserved, AutopilotPlan, AutopilotVoter } from "./observed.ts";
+import type {
+  AutopilotAction,
+  AutopilotNode,
+  AutopilotObserved,
+  AutopilotPlan,
+  AutopilotVoter,
+} from "./observed.ts";
 
 type Plan = Omit<AutopilotPlan, "wanted">;
 
@@ -23,15 +29,24 @@ export function planAutopilot(unsorted: AutopilotObserved, now: Instant): Autopi
 
 /**
  * Returns the target number of voters. It depends on the cluster size without retiring nodes, and on how many
- * nodes are eligible.
+ * nodes are eligible. Drained nodes count against shrinking the control plane, but not towards growing it.
  */
 export function desiredVoters({
   nodes,
   policy,
   servers = [],
 }: Pick<AutopilotObserved, "nodes" | "policy"> & Partial<Pick<AutopilotObserved, "servers">>): number {
-  const { maxVoters, thresholds } = policy;
-  const staying = nodes.filter(({ isRetiring }) => !isRetiring);
+  const inService = nodes.filter(({ isRetiring }) => !isRetiring);
+  const withDrained = nodes.filter(({ isRetiring, isDrained }) => !isRetiring || isDrained);
+  const retained = Math.min(votersFor(withDrained, servers, policy), largestOdd(servers.length));
+  return Math.max(votersFor(inService, servers, policy), retained);
+}
+
+function votersFor(
+  staying: readonly AutopilotNode[],
+  servers: readonly NodeId[],
+  { maxVoters, thresholds }: AutopilotObserved["policy"],
+): number {
   const wanted = voterCount(staying.length, maxVoters, thresholds);
   // An existing server with too little memory stays eligible.
   const eligible = staying.filter(({ nodeId, limits }) =>
@@ -177,7 +192,11 @@ function planSize(observed: AutopilotObserved, { wanted, serving, found }: Size)
       `${wanted} ${wanted === 1 ? "voter is" : "voters are"} enough`,
     );
   }
-  const retiring = ids.find((id) => observed.nodes.find(({ nodeId }) => nodeId === id)?.isRetiring ?? true);
+  const nodeOf = (id: NodeId): AutopilotNode | undefined =>
+    observed.nodes.find(({ nodeId }) => nodeId === id);
+  const allRetiring = ids.filter((id) => nodeOf(id)?.isRetiring ?? true);
+  // A drained server can stay indefinitely, so it must not hide one that wants to leave.
+  const retiring = allRetiring.find((id) => nodeOf(id)?.isDrained !== true) ?? allRetiring[0];
   // Add the replacement before removing a server.
   if (retiring !== undefined && (live === wanted || !best))
     return planRetirement(observed, retiring, live, found);
@@ -234,12 +253,14 @@ function planRetirement(
   if (best) {
     return planAction({ kind: "promote", nodeId: best }, `it replaces ${serverName}, which is being demoted`);
   }
-  const mayReduce = nodes.find(({ nodeId }) => nodeId === retiring)?.mayReduce ?? false;
+  const { mayReduce = false, isDrained = false } = nodes.find(({ nodeId }) => nodeId === retiring) ?? {};
   // Even a forced demotion waits for a candidate that is almost ready.
   if (mayReduce && readyAt === undefined && live > 1) {
     return planAction({ kind: "demote", nodeId: retiring }, `its demotion was forced although ${none}`);
   }
-  const waiting = nothing(`${serverName} should be demoted, but ${none}`, readyAt);
+  const state =
+    isDrained && live >= 3 ? "is drained and remains an etcd member, because" : "should be demoted, but";
+  const waiting = nothing(`${serverName} ${state} ${none}`, readyAt);
   return waiting.waitUntil === undefined ? { ...waiting, held: retiring } : waiting;
 }
 

@@ -1,4 +1,9 @@
-import { AutopilotWatch, DEFAULT_AUTOPILOT_POLICY, type AutopilotSnapshot } from "@cluster-os/election";
+import {
+  AutopilotWatch,
+  DEFAULT_AUTOPILOT_POLICY,
+  voterCount,
+  type AutopilotSnapshot,
+} from "@cluster-os/election";
 import type { NodeId } from "@cluster-os/identity";
 import { randomInteger, type Instant, type Rng } from "@cluster-os/std";
 import type { Journal } from "./journal.ts";
@@ -18,6 +23,11 @@ interface LateRemoval {
   readonly nodeId: NodeId;
   readonly memberId: number | undefined;
   readonly at: Instant;
+}
+
+/** Nodes of odd rank retire for maintenance, and the others to leave. */
+function isDrained({ isRetiring, rank }: ModelNode): boolean {
+  return isRetiring && rank % 2 === 1;
 }
 
 /** Runs autopilot on the servers. All of them observe, but only the Lease holder acts. */
@@ -51,6 +61,7 @@ export class SimulatedAutopilot {
     if (!observed || !this.#holdsLease(one)) return;
     const { action, reason } = this.#rules.plan({ ...observed, policy: POLICY }, now);
     if (action.kind === "none") return;
+    if (action.kind === "demote") this.#checkDemotion();
     if (action.kind === "bury" && randomInteger(this.#rng, FREEZES) === 0) {
       const at = now + 1_000 * (1 + randomInteger(this.#rng, LONGEST_FREEZE_S));
       return void this.#frozen.set(one, { nodeId: action.nodeId, memberId: etcd.idOf(action.nodeId), at });
@@ -59,6 +70,15 @@ export class SimulatedAutopilot {
     else etcd.decide(action);
     Object.assign(one, { epoch: etcd.epoch, servers: etcd.servers });
     this.#journal.decided(action.kind, reason);
+  }
+
+  /** Unless a node leaves, a demotion must not take the control plane below the size for all nodes. */
+  #checkDemotion(): void {
+    const { nodes, etcd } = this.#world;
+    if (nodes.some((one) => one.isRetiring && !isDrained(one))) return;
+    const count = etcd.servers.length;
+    if (count % 2 === 1 && count <= voterCount(nodes.length))
+      this.#journal.violations.push(`a drain shrinks the control plane: ${this.#journal.show()}`);
   }
 
   /**
@@ -88,6 +108,7 @@ export class SimulatedAutopilot {
           isFailed,
           isReady: !isFailed && other.joining === "no",
           isRetiring: other.isRetiring,
+          isDrained: isDrained(other),
         };
       }),
       servers: world.etcd.servers,

@@ -59,6 +59,17 @@ const mutants: readonly Mutant[] = [
     seed: 152,
   },
   {
+    name: "a drained node counts as one that leaves",
+    rules: {
+      plan: (observed, now) =>
+        planAutopilot(
+          { ...observed, nodes: observed.nodes.map((node) => ({ ...node, isDrained: false })) },
+          now,
+        ),
+    },
+    violation: /a drain shrinks the control plane/,
+  },
+  {
     name: "an autopilot that does nothing",
     rules: { plan: (observed, now) => planAutopilot({ ...observed, pause: "forever" }, now) },
     violation: /a failed member is still listed at the end/,

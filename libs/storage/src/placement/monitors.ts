@@ -33,7 +33,7 @@ function chooseMonitors(
   const proven = storing.filter((member) => !has(current, member.name) && osdOf(cluster, member)?.up);
   const spares = proven
     .flatMap(({ name }) => seen.node(name) ?? [])
-    .filter(({ isUp, isSelected }) => isUp && isSelected)
+    .filter(({ isUp, isSelected, isDrained }) => isUp && isSelected && !isDrained)
     .toSorted(byPreference)
     .flatMap(({ name }) => proven.filter((member) => member.name === name))
     .map(({ name, address }) => ({ name, address }));

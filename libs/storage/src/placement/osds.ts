@@ -63,7 +63,7 @@ function cancelRemovals(members: Members, context: Context): Members {
   });
 }
 
-/** Any node is taken at once to reach three replicas. Beyond that, only big nodes that have stayed up. */
+/** Any node is taken at once to reach three replicas. Beyond that, only big nodes that have stayed up. A drained node may go off at any moment. */
 function grow(members: Members, { seen, cluster, fsid, rng }: Context): Members {
   const storing = members.filter((member) => isStaying(member, seen) && !hasFailed(member, seen));
   const free = new Set(
@@ -71,7 +71,7 @@ function grow(members: Members, { seen, cluster, fsid, rng }: Context): Members 
   );
   const chosen = new Set<string>();
   for (const node of seen.nodes
-    .filter((node) => free.has(node.name) && canStore(node, fsid))
+    .filter((node) => free.has(node.name) && canStore(node, fsid) && !node.isDrained)
     .toSorted(byPreference)) {
     const isWorthAdding = storing.length < MAX_OSDS && !isSmall(node) && seen.hasLasted("up", node.name);
     if (storing.length >= REPLICAS && !isWorthAdding) continue;

@@ -31,6 +31,17 @@ describe("storage on ordinary PCs", function () {
     expect(model.add("e").run(150).storing).to.equal("abce");
   });
 
+  it("gives a drained node no data until it is uncordoned", () => {
+    const model = quick("ab").add("c", { isDrained: true }).run(100);
+    expect(model.storing).to.equal("ab");
+    expect(model.change("c", { isDrained: false }).run(100).storing).to.equal("abc");
+  });
+
+  it("keeps the data of one of three nodes that is drained and off", () => {
+    const model = quick("abc").run(100).change("c", { isDrained: true });
+    expect(model.power("c", false).run(600).storing).to.equal("abc");
+  });
+
   it("names the node that limits the capacity", () => {
     const model = quick("ab").run(60);
     expect(model.status).not.to.have.property("limitedBy");

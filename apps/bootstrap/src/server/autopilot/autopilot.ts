@@ -113,7 +113,7 @@ export class Autopilot {
     const observed = this.#observed;
     if (!observed) return undefined;
     const nodes = observed.nodes.map((node) =>
-      node.nodeId === nodeId ? { ...node, isRetiring: true, mayReduce } : node,
+      node.nodeId === nodeId ? { ...node, isRetiring: true, isDrained: false, mayReduce } : node,
     );
     return planAutopilot({ ...observed, nodes }, this.#options.clock.now());
   }
@@ -162,7 +162,8 @@ export class Autopilot {
     return this.#options.nodes().map((node) => {
       const mode = wanted.get(nodeName(node.nodeId));
       if (mode === undefined) return node;
-      return { ...node, isRetiring: true, mayReduce: node.mayReduce === true || mode === "anyway" };
+      const mayReduce = node.mayReduce === true || mode === "anyway";
+      return { ...node, isRetiring: true, isDrained: !node.isRetiring && !mayReduce, mayReduce };
     });
   }
 
