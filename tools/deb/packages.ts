@@ -51,7 +51,7 @@ export const PACKAGES = {
   "cluster-os-storage": {
     kind: "feature",
     programs: ["storage-agent"],
-    units: ["cluster-os-{storage,ceph}*", "{storage,ceph}-*", "srv-cluster*"],
+    units: ["cluster-os-{storage,ceph}*", "{storage,ceph}-*", "srv-cluster*", "cri-containerd-.scope.d"],
     restarted: ["cluster-os-storage.service"],
   },
   // Its server tree and images come from tools/jupyter.

@@ -13,6 +13,7 @@ import type { HostCapabilities } from "./host/inventory.ts";
 import type { LanDriver } from "./lan/table.ts";
 import type { MeshInterface } from "./mesh/interface.ts";
 import type { Settings } from "./settings.ts";
+import type { PowerHost } from "./shutdown/host.ts";
 import type { Steps } from "./steps.ts";
 import type { Chrony } from "./time/time-controller.ts";
 
@@ -55,6 +56,8 @@ export interface DaemonOptions {
   readonly agent: { start(signal: AbortSignal): Promise<void>; stop(signal: AbortSignal): Promise<void> };
   /** Whether to run exporters and write the overview. Daemons that share a host, as in tests, must not. */
   readonly hasMonitoring?: boolean;
+  /** Absent for daemons that share a host. */
+  readonly power?: PowerHost;
   readonly steps: Steps;
   readonly timeouts: Timeouts;
   readonly clock: Clock;

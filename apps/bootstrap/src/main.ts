@@ -41,6 +41,7 @@ import { HostNames, SYSTEM_NAMES } from "./host/host-name.ts";
 import { readCapabilities } from "./host/inventory.ts";
 import { MESH_INTERFACE, openMeshInterface } from "./mesh/interface.ts";
 import { AGENT_UNIT, SYSTEM_SETTINGS as settings } from "./settings.ts";
+import { systemPower } from "./shutdown/host.ts";
 import { Steps } from "./steps.ts";
 import { wireGuardUnit } from "./mesh/wireguard-unit.ts";
 
@@ -108,6 +109,7 @@ async function main(): Promise<void> {
     },
     readConfig,
     hasMonitoring: true,
+    power: systemPower(timeouts),
     // Deferred until the response to the leave request has been sent.
     onDeparture: (hasLeft) =>
       setImmediate(() => (hasLeft ? stopDeparted(daemon, names, logger) : stop(daemon, 1))),

@@ -15,6 +15,7 @@ import { monitoringModule } from "./monitoring/module.ts";
 import { netbootModule } from "./netboot/module.ts";
 import { peerApiModule } from "./peer-api/module.ts";
 import { recoveryModule } from "./recovery/module.ts";
+import { shutdownModule } from "./shutdown/module.ts";
 import { snapshotsModule } from "./snapshots/module.ts";
 import { timeModule } from "./time/module.ts";
 import { UpgradeModule } from "./upgrades/module.ts";
@@ -43,6 +44,7 @@ export async function createModules(context: ModuleContext): Promise<readonly Mo
   add(addonsModule(context, { firewall, controlPlane }));
   const backup = add(backupModule(context, { controlPlane }));
   add(monitoringModule(context, { mesh, controlPlane, backup }));
+  add(shutdownModule(context));
   add(recoveryModule(context, { kubernetes, snapshots }));
   const departure = add(departureModule(context, { mesh, firewall, lan, controlPlane, kubernetes }));
   const status = add(

@@ -20,6 +20,8 @@ import {
   type GossipKeyReport,
   type ReleaseReport,
   type ReleaseRequest,
+  type ShutdownReport,
+  type ShutdownRequest,
   type UpgradeReport,
   type UpgradeRequest,
 } from "@cluster-os/api";
@@ -68,6 +70,7 @@ export class FakeMachine implements LabMachine {
   /** Runs during `leave`, which completes when it resolves. */
   leaving: () => Promise<void> = () => Promise.resolve();
   captured: Captured = { exitCode: 1, stdout: "", stderr: "" };
+  shutdown: ShutdownReport = { deadlineS: 300, nodes: NAMES.map((name) => ({ name, isServer: true })) };
   waiting: PendingNodeEntry[] = [];
   log: AuditResponse = { genesis: "", entries: [] };
   revoked: RevokeResponse = {
@@ -126,6 +129,11 @@ export class FakeMachine implements LabMachine {
         this.ran.push(`upgrade ${JSON.stringify(request)}`);
         return this.#upgrade();
       },
+      shutdown: (request: ShutdownRequest) => {
+        this.ran.push(`shutdown ${JSON.stringify(request)}`);
+        return Promise.resolve(this.shutdown);
+      },
+      lastFlush: () => Promise.resolve({ unconfirmed: [] }),
       pending: () => Promise.resolve(this.waiting),
       approve: (node: string) => {
         this.ran.push(`approve ${node}`);

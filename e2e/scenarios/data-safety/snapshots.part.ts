@@ -116,8 +116,8 @@ export function snapshots(lab: Lab): void {
     });
 
     it("the flush for a shutdown is armed, and succeeds", async () => {
-      await first.run(["systemctl", "is-active", "cluster-os-storage-flush"]);
-      await first.run([STORAGE_FLUSH_PROGRAM, "--wait-for-others"]);
+      await first.run(["systemctl", "is-active", "cluster-os-storage-shutdown"]);
+      await first.run([STORAGE_FLUSH_PROGRAM]);
     });
   });
 }

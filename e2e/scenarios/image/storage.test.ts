@@ -140,7 +140,7 @@ describe("shared storage on the disk image", function () {
     expect(strict, limits).to.equal(1);
     expect(percent, limits).to.be.below(100);
     expect(bytes, limits).to.be.within(2 ** 20, 256 * 2 ** 20);
-    const flush = `${STORAGE_FLUSH_PROGRAM} --stall 900 --wait-for-others`;
+    const flush = `${STORAGE_FLUSH_PROGRAM} --stall 900`;
     const stats = await runAs(
       "0",
       "head -c 1M /dev/zero >/shared/small",

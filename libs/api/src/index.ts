@@ -518,6 +518,17 @@ export {
   UpgradeReport,
   UpgradeRequest,
 } from "./local-operations.ts";
+export {
+  FlushProgress,
+  FlushRequest,
+  LastFlushReport,
+  SHUTDOWN_DEADLINE_S,
+  ShutdownOrder,
+  ShutdownPlan,
+  ShutdownReport,
+  ShutdownRequest,
+  ShutdownState,
+} from "./shutdown.ts";
 export { SupportReportRequest, SupportReportResponse } from "./support.ts";
 export {
   findEndpoint,

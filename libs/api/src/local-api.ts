@@ -23,6 +23,7 @@ import {
 import { RELEASE_ROUTES } from "./release-upgrade.ts";
 import { NodeStatus } from "./node-status.ts";
 import { GossipKeyReport } from "./gossip-keys.ts";
+import { SHUTDOWN_ROUTES } from "./shutdown.ts";
 import { SupportReportResponse, SupportReportRequest } from "./support.ts";
 
 /** The socket of bootstrap's read-only endpoints. Root and the group {@link LOCAL_API_GROUP} may open it. */
@@ -164,6 +165,7 @@ export const LOCAL_API = {
     timeoutMs: 360_000,
   },
   ...RELEASE_ROUTES,
+  ...SHUTDOWN_ROUTES,
   revoke: {
     method: "POST",
     path: "/v1/revoke",

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { AgentCertificateRequest } from "./local-operations.ts";
+import { FlushRequest, ShutdownOrder } from "./shutdown.ts";
 
 /** TCP port of the API between members, on their mesh addresses only. */
 export const PEER_API_PORT = 8687;
@@ -151,4 +152,6 @@ export const PEER_API_REQUESTS = {
   "package-read": PackageRead,
   "join-package": JoinPackageRequest,
   "kubernetes-upgrade": UpgradeOrder,
+  "shutdown-order": ShutdownOrder,
+  flush: FlushRequest,
 } as const;

@@ -31,13 +31,14 @@ export interface Consent {
 const FIELDS = ["JobArrayID", "State", "UserName", "TimeLeft", "BatchFlag", "Requeue", "Name", "Comment"];
 
 /** Users choose a job's name and comment, which may contain line breaks. So `separator` must be one that they cannot guess. */
-export function squeueCommand(node: string, separator: string): readonly string[] {
+export function squeueCommand(node: string | undefined, separator: string): readonly string[] {
   const format = FIELDS.map((field) => `${field}:${separator}`).join(",");
-  return ["squeue", "--all", "--array", "--noheader", `--nodelist=${node}`, `--Format=${format}`];
+  const selection = node === undefined ? "--states=RUNNING,SUSPENDED" : `--nodelist=${node}`;
+  return ["squeue", "--all", "--array", "--noheader", selection, `--Format=${format}`];
 }
 
 /** Parses the output of {@link squeueCommand}. It leaves out loans, which only stand for pods. */
-export function parseJobs(text: string, node: string, separator: string): readonly Work[] {
+export function parseJobs(text: string, node: string | undefined, separator: string): readonly Work[] {
   const cells = text.split(separator).map((cell) => cell.trim());
   const jobs: Work[] = [];
   for (let at = 0; at + FIELDS.length < cells.length; at += FIELDS.length) {
@@ -45,7 +46,8 @@ export function parseJobs(text: string, node: string, separator: string): readon
       at,
       at + FIELDS.length,
     );
-    if (state === "PENDING" || name === `pod-loan@${node}`) continue;
+    const isLoan = node === undefined ? name.startsWith("pod-loan@") : name === `pod-loan@${node}`;
+    if (state === "PENDING" || isLoan) continue;
     const kind = comment.startsWith("jupyterhub-") ? "notebook job" : "job";
     const canRequeue = batch !== "0" && requeue !== "0";
     jobs.push({ id, kind, owner, name, timeLeft, canRequeue, isEnding: state === "COMPLETING" });

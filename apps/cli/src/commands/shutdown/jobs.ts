@@ -1,0 +1,32 @@
+import { describeError } from "@cluster-os/std";
+import type { Context } from "../../cluster/context.ts";
+import type { Host } from "../../cluster/hosts.ts";
+import { parseJobs, renderWork, squeueCommand, type Work } from "../drain/work.ts";
+
+const SQUEUE_S = 10;
+const NOT_INSTALLED = 127;
+
+/** Says what a shutdown does to the running jobs. It never fails, because a shutdown must work without SLURM. */
+export async function describeJobs(server: Host, { rng }: Context, isPlanned: boolean): Promise<string> {
+  const separator = Buffer.from(rng.bytes(8)).toString("hex");
+  const { exitCode, stdout, stderr } = await server
+    .capture(["timeout", String(SQUEUE_S), ...squeueCommand(undefined, separator)])
+    .catch((error: unknown) => ({ exitCode: 1, stdout: "", stderr: describeError(error) }));
+  if (exitCode === NOT_INSTALLED) return "";
+  if (exitCode !== 0) return `Cannot list the jobs: ${stderr.trim() || "SLURM does not respond"}\n`;
+  const jobs = parseJobs(stdout, undefined, separator).filter(({ isEnding }) => !isEnding);
+  const section = (outcome: string, work: readonly Work[]): string =>
+    work.length === 0
+      ? ""
+      : `${isPlanned ? "If they still run then, these" : "These"} jobs ${outcome}:\n${renderWork(work)}\n`;
+  return (
+    section(
+      "will restart from the beginning, unless they read a checkpoint",
+      jobs.filter(({ canRequeue }) => canRequeue),
+    ) +
+    section(
+      "cannot be requeued, and will end",
+      jobs.filter(({ canRequeue }) => !canRequeue),
+    )
+  );
+}
