@@ -1,7 +1,7 @@
 import { parseAllDocuments, stringify } from "yaml";
 import type { Command, CommandResult, Host, HttpsRequest, HttpsResponse } from "../src/drivers/index.ts";
 import type { HostFacts } from "../src/host-facts.ts";
-import { PATHS } from "../src/settings.ts";
+import { CONTROL_PLANE_PODS, PATHS } from "../src/settings.ts";
 import type { FakeCluster, FakeNode } from "./fake-cluster.ts";
 import { CA_CERTIFICATE, labHostFacts, NEW_CERTIFICATE } from "./fixtures.ts";
 
@@ -42,6 +42,9 @@ export class FakeHost implements Host, FakeNode {
   readonly orphans = new Set<string>();
   /** The names of containers in users' pods. */
   readonly userContainers: string[] = [];
+  /** For this many more requests for the kubelet's pods, the running containers belong to pods with other UIDs. */
+  staleLists = 0;
+  #areContainersStale = false;
   facts: HostFacts = labHostFacts;
   /** What the kubelet's unit ran when it was last started. */
   kubelet: string | undefined;
@@ -105,7 +108,14 @@ export class FakeHost implements Host, FakeNode {
   async request(request: HttpsRequest, signal: AbortSignal): Promise<HttpsResponse> {
     signal.throwIfAborted();
     this.#note(`${request.method} ${request.url}`);
-    return this.#cluster.handle(this, request);
+    if (!request.url.endsWith("/proxy/pods")) return this.#cluster.handle(this, request);
+    this.#areContainersStale = this.staleLists > 0;
+    if (this.#areContainersStale) this.staleLists -= 1;
+    const node = request.url.split("/").at(-3);
+    const items = CONTROL_PLANE_PODS.map((pod) => ({
+      metadata: { name: `${pod}-${node}`, namespace: "kube-system", uid: "1f" },
+    }));
+    return { status: 200, body: JSON.stringify({ items }) };
   }
 
   download(_: HttpsRequest, { path }: { readonly path: string }): Promise<void> {
@@ -213,6 +223,7 @@ export class FakeHost implements Host, FakeNode {
     const wanted = args
       .filter((argument) => argument.includes("=="))
       .flatMap((filter) => {
+        if (this.#areContainersStale && filter.includes("pod.uid")) return [];
         const name = filter.split("==").at(-1) ?? "";
         const own = names.filter((id) => id.startsWith(name));
         return filter.includes("==kube-system,") ? own : [...own, `user-${name}`];

@@ -152,6 +152,23 @@ describe("an upgrade with the kubeadm driver", () => {
     expect(worker.host.trace).to.deep.equal([]);
   });
 
+  it("ends a server's kubelet step only after the new kubelet has replaced the static pods, also when it is repeated", async () => {
+    const { nodes } = await cluster();
+    const [first] = nodes as [TestNode];
+    install(first);
+    await first.open().upgrade("control-plane", signal);
+    first.host.staleLists = 2;
+    const power = new AbortController();
+    first.host.afterCommand = () => first.host.staleLists === 1 && power.abort(new Error("power"));
+    expect(await first.open().upgrade("kubelet", power.signal).catch(String)).to.include("power");
+    expect((await first.open().versions()).kubelet).to.equal("v1.34.4");
+    first.host.afterCommand = () => undefined;
+    first.host.trace.length = 0;
+    await first.open().upgrade("kubelet", signal);
+    const steps = first.host.trace.flatMap((step) => /proxy\/pods|readyz|running\/version/.exec(step) ?? []);
+    expect(steps).to.deep.equal(["proxy/pods", "proxy/pods", "readyz", "running/version"]);
+  }).timeout(10_000);
+
   it("does nothing on an upgraded node", async () => {
     const { nodes } = await cluster();
     for (const node of nodes) {

@@ -18,6 +18,8 @@ export interface UpgradeNode extends RolloutNode {
   readonly hasPackage: boolean;
   /** Whether its control plane is reported to have the desired version, or it has none. */
   readonly hasControlPlane: boolean;
+  /** Whether it is a server that has not reported the end of its kubelet step. Its Node shows the new version before that. */
+  readonly mayBeRestarting?: boolean;
   /** Whether its Kubernetes Node is Ready. */
   readonly isReady: boolean;
 }
@@ -53,7 +55,10 @@ export function planUpgrade({ desired, nodes, self, healthProblem, pause }: Upgr
   if (!desired) return { state: "none", what: "no upgrade was requested" };
   if (desired.problem !== undefined) return stopped(desired.problem);
   const isDue: IsDue = ({ version }) => compareVersions(version, desired.version) < 0;
-  const inProgress = nodes.find((node) => isDue(node) && isInProgress(node, desired));
+  const isKubeletStep = desired.part === "kubelet" && desired.state !== "done";
+  const inProgress = nodes.find(
+    (node) => (isDue(node) || (isKubeletStep && node.mayBeRestarting)) && isInProgress(node, desired),
+  );
   // Finish a started step first, because it may be the cause of any health problem.
   if (inProgress && desired.part !== undefined)
     return inProgress.isAlive

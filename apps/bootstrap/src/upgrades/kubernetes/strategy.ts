@@ -14,7 +14,7 @@ const UNRESPONSIVE_KUBELET =
   "its kubelet was started but has not reported to Kubernetes; run journalctl --unit kubelet on that node";
 
 /** A node as the cluster's state describes it, without its reported upgrade progress. */
-export type ClusterNode = Omit<UpgradeNode, "hasPackage" | "hasControlPlane">;
+export type ClusterNode = Omit<UpgradeNode, "hasPackage" | "hasControlPlane" | "mayBeRestarting">;
 type KubernetesPass = Pass<StoredUpgrade, ClusterNode, UpgradeProgress>;
 type Seen = Omit<KubernetesPass, "rollout" | "hasLasted">;
 
@@ -55,7 +55,10 @@ async function plan(pass: KubernetesPass, etcd: UpgradeEtcd): Promise<Step<Store
   const sources = nodes.filter((one) => one.isAlive && (one.hasPackage || one.version === version));
   const order = { version, sha256, ask: requestId, part, holders: holdersOf(from, sources) };
   return {
-    change: { ...status, ...(part !== "package" && { machine: work.nodes[0]?.name, part }) },
+    change: {
+      ...status,
+      ...(part === "package" ? { machine: undefined } : { machine: work.nodes[0]?.name, part }),
+    },
     send: { ...work, order: { ...order, ...(otherPackages && { otherPackages }) } },
     next: () => stopOnFailure(pass, work.nodes, part),
   };
@@ -84,7 +87,7 @@ function stopOnFailure(
   for (const { name } of recipients) {
     const response = responseOf(name, part);
     if (response?.state === "failed") return { change: { problem: `${name}: ${response.what}` } };
-    // A started kubelet is not necessarily running. Once it reports its version to Kubernetes, the node gets no further orders.
+    // A started kubelet is not necessarily running. Once it also reports its version to Kubernetes, the node gets no further orders.
     const isStarted = part === "kubelet" && response?.state === "done";
     if (isStarted && hasLasted(`${rollout.ask} ${name}`, timeouts.ms(KUBELET_MS)))
       return { change: { problem: `${name}: ${UNRESPONSIVE_KUBELET}` } };
@@ -100,6 +103,7 @@ async function decide(
     ...node,
     hasPackage: responseOf(node.name, "package")?.state === "done",
     hasControlPlane: node.role === "worker" || responseOf(node.name, "control-plane")?.state === "done",
+    mayBeRestarting: node.role === "server" && responseOf(node.name, "kubelet")?.state !== "done",
   }));
   // A server that has not joined Kubernetes may have a newer version, and then waits for this upgrade.
   const joined = nodes.map(({ name }) => name);

@@ -218,6 +218,20 @@ describe("the leader of a Kubernetes upgrade", () => {
     });
   });
 
+  it("is not done until the last server reports the end of its kubelet step, also under a new leader", async () => {
+    nodes = [1, 2].map((rank) => ({ ...nodeAt(rank), version: NEW }));
+    stored = { ...DESIRED, machine: "n-1", part: "kubelet", state: "upgrading" };
+    respond = () => Promise.resolve({ state: "working", what: "upgrading its kubelet" });
+    const rollout = rolloutOf(2);
+    for (let pass = 0; pass < 3; pass += 1) await rollout.round(store, signal);
+    expect(await rollout.report(stored, signal)).to.include({ state: "upgrading", what: "kubelet of n-1" });
+    respond = undefined;
+    for (let pass = 0; pass < 2; pass += 1) await rollout.round(store, signal);
+    orders = [];
+    await rolloutOf(1).round(store, signal);
+    expect([stored.state, orders]).to.deep.equal(["done", []]);
+  });
+
   it("stays done when a node fails later", async () => {
     const rollout = rolloutOf(1);
     for (let pass = 0; pass < 7; pass += 1) await rollout.round(store, signal);

@@ -7,9 +7,11 @@ export async function runningContainers(
   context: Context,
   names: readonly string[],
   signal: AbortSignal,
+  podUid?: string,
 ): Promise<readonly string[]> {
-  const namespaceFilter = 'labels."io.kubernetes.pod.namespace"==kube-system';
-  const filters = names.map((name) => `${namespaceFilter},labels."io.kubernetes.container.name"==${name}`);
+  const uidFilter = podUid === undefined ? "" : `,labels."io.kubernetes.pod.uid"=="${podUid}"`;
+  const podFilter = `labels."io.kubernetes.pod.namespace"==kube-system${uidFilter}`;
+  const filters = names.map((name) => `${podFilter},labels."io.kubernetes.container.name"==${name}`);
   const known = await execute(
     context,
     "ctr",

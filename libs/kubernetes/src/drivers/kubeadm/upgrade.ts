@@ -10,6 +10,7 @@ import { systemctl } from "../host/programs.ts";
 import { clusterVersion, migrateConfiguration } from "./cluster-objects.ts";
 import { IMPORT_TIMEOUT_MS, readPlacement, configureKubeadmHost } from "./host-setup.ts";
 import { waitForLocalApiServer } from "./wait-for-local-api-server.ts";
+import { waitForStaticPods } from "./wait-for-static-pods.ts";
 import { waitForLocalEtcd } from "../etcd/wait-for-local-etcd.ts";
 import { withSecretFile } from "../host/secret-files.ts";
 import { installedVersion, kubeletVersion, linkKubelet, recordKubeletVersion } from "./version.ts";
@@ -96,12 +97,15 @@ async function startJournal(
   return { from, verb };
 }
 
+/** The version is recorded last, so that an interrupted step is repeated, including its wait. */
 async function upgradeKubelet(context: Context, version: string, signal: AbortSignal): Promise<void> {
+  const placement = await readPlacement(context);
   await loadImages(context, signal);
-  await configureKubeadmHost(context, await readPlacement(context), signal);
+  await configureKubeadmHost(context, placement, signal);
   await runKubeadm(context, { component: "kubelet", verb: "node", version }, signal);
   await linkKubelet(context);
   await systemctl(context, "restart", UNITS.kubelet, signal);
+  if ((await manifestVersion(context)) !== undefined) await waitForStaticPods(context, placement, signal);
   await recordKubeletVersion(context, version);
 }
 
