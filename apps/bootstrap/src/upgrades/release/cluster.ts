@@ -1,3 +1,4 @@
+import { RESOURCES } from "@cluster-os/kube";
 import { PeerApiError } from "../../peer-api/protocol.ts";
 import { CLUSTER_NODES } from "../../server/kube.ts";
 import type { UpgradeCluster } from "../cluster.ts";
@@ -8,6 +9,9 @@ import { isUpdate, NodeProgress, RELEASE_TOPIC, UPDATE_TOPIC, type ReleaseOrder 
 export async function readNodes(cluster: UpgradeCluster): Promise<readonly ReleaseNode[]> {
   const { items } = await cluster.kube.list(CLUSTER_NODES);
   const statuses = new Map(items.map(({ metadata, status }) => [metadata.name, status]));
+  const joined = new Set(
+    (await cluster.kube.list(RESOURCES.node)).items.map(({ metadata }) => metadata.name),
+  );
   return cluster.members().flatMap((member) => {
     const status = statuses.get(member.name);
     if (!status) return [];
@@ -15,6 +19,7 @@ export async function readNodes(cluster: UpgradeCluster): Promise<readonly Relea
       ...member,
       version: status.versions?.clusterOs ?? "",
       conditions: (status.conditions ?? []).filter((one) => one.status === "True").map(({ type }) => type),
+      hasJoined: joined.has(member.name),
       hasJobs: mayHaveJobs(status.slurm),
     };
   });

@@ -9,6 +9,8 @@ export interface ReleaseNode extends RolloutNode {
   /** The types of its ClusterNode's true conditions. */
   readonly conditions: readonly string[];
   readonly hasJobs: boolean;
+  /** Whether it has a Kubernetes Node. */
+  readonly hasJoined: boolean;
 }
 
 const CHECKED_CONDITIONS = ["MeshConnected", "KubernetesReady", "SlurmRegistered", "StorageMounted"];

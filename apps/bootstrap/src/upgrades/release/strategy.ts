@@ -39,8 +39,14 @@ export const RELEASE: Strategy<RolloutState, ReleaseNode, ReleaseOrder, NodeProg
       : { id: release.id, title: "Cluster-OS upgrade", version: release.version },
   plan(seen) {
     const leader = seen.nodes.find(({ nodeId }) => nodeId === seen.self)?.name ?? "";
-    const pass = { ...seen, nodes: inUpgradeOrder(seen.nodes, leader) };
-    const { turn: slot, state } = pass.rollout;
+    const { turn: slot, state } = seen.rollout;
+    // A node that has not joined Kubernetes may be waiting for this upgrade, and could not pass a trial. It counts as an offline worker.
+    const nodes = seen.nodes.map((node): ReleaseNode =>
+      node.hasJoined || (node.name === slot?.node && slot.conditions)
+        ? node
+        : { ...node, role: "worker", isAlive: false },
+    );
+    const pass = { ...seen, nodes: inUpgradeOrder(nodes, leader) };
     const hasEnded = state === "none" || state === "stopped";
     if (!slot) return hasEnded ? {} : prepare(pass);
     const node = pass.nodes.find(({ name }) => name === slot.node);
@@ -69,7 +75,11 @@ function prepare(pass: ReleasePass): ReleaseStep {
 async function chooseNext(pass: ReleasePass, due: readonly ReleaseNode[]): Promise<Partial<RolloutState>> {
   const { rollout, responseOf } = pass;
   const fate = isUpdate(rollout.release) ? "is offline and was left out" : "is upgraded when it returns";
-  const skipped = due.filter(({ isAlive }) => !isAlive).map(({ name }) => `${name} ${fate}`);
+  const skipped = due
+    .filter(({ isAlive }) => !isAlive)
+    .map(
+      ({ name, hasJoined }) => `${name} ${hasJoined ? fate : "has not joined Kubernetes and was left out"}`,
+    );
   const [ready, current, busy]: [ReleaseNode[], string[], string[]] = [[], [], []];
   for (const node of due.filter(({ isAlive }) => isAlive)) {
     if (busy.length === MAX_CONCURRENT_FETCHES) break;
@@ -117,9 +127,14 @@ async function unacceptedStall(
   return needed && stopped(stallRejection(pass.rollout, needed.name, mayStop(needed.name).reason));
 }
 
-async function gate({ cluster, nodes }: ReleasePass): Promise<Status | undefined> {
+function controlPlaneProblem({ cluster, nodes }: ReleasePass): Promise<string | undefined> {
+  const servers = nodes.flatMap(({ name, role }) => (role === "server" ? name : []));
+  return cluster.controlPlaneProblem(undefined, servers);
+}
+
+async function gate(pass: ReleasePass): Promise<Status | undefined> {
   const problem =
-    describePause(cluster.pause()) ?? unhealthyNode(nodes) ?? (await cluster.controlPlaneProblem());
+    describePause(pass.cluster.pause()) ?? unhealthyNode(pass.nodes) ?? (await controlPlaneProblem(pass));
   return problem === undefined ? undefined : waiting(problem);
 }
 
@@ -168,11 +183,11 @@ async function evaluateTrial(
   node: ReleaseNode,
   trial: Extract<NodeProgress, { state: "trial" }>,
 ): Promise<ReleaseStep> {
-  const { rollout, cluster, hasLasted, timeouts } = pass;
+  const { rollout, hasLasted, timeouts } = pass;
   const problem =
     trial.problem ??
     failedCondition(node, slot.conditions ?? []) ??
-    (node.role === "server" ? await cluster.controlPlaneProblem() : undefined);
+    (node.role === "server" ? await controlPlaneProblem(pass) : undefined);
   const process = `${rollout.release.id} ${node.name} ${trial.startedAt}`;
   const hasPassed = problem === undefined && hasLasted(process, settleSeconds(timeouts) * 1000);
   const status = upgrading(`${node.name}: ${problem ?? "checking that it stays healthy"}`);

@@ -84,6 +84,14 @@ describe("the rollout of a release", () => {
     });
   }
 
+  for (const name of ["s6", "w6"])
+    it(`does not wait for ${name}, which has not joined Kubernetes, and upgrades it once it has`, async () => {
+      cluster.node(name).hasJoined = false;
+      await expectOutcome("done", `${name} has not joined Kubernetes`, ALL);
+      cluster.node(name).hasJoined = true;
+      await expectOutcome("done", "all nodes are upgraded", [...ALL, ...upgradesOf(name)]);
+    });
+
   it("upgrades older nodes that return or join, and skips nodes that are newer or reject the bundle", async () => {
     cluster.node("w4").isAlive = false;
     await expectOutcome("done", "w4 is upgraded when it returns", ALL.slice(2));

@@ -33,6 +33,7 @@ class SimulatedNode implements ReleaseNode {
   version = "0.2.0";
   isAlive = true;
   hasJobs = false;
+  hasJoined = true;
   needsReboot = false;
   hasCeph = false;
   hasUpdates = true;
@@ -60,6 +61,7 @@ class SimulatedNode implements ReleaseNode {
   }
 
   get conditions(): readonly string[] {
+    if (!this.hasJoined) return [];
     return this.symptom === "no SLURM" ? ["Ready"] : ["Ready", "SlurmRegistered"];
   }
 
@@ -197,7 +199,8 @@ export class SimulatedCluster {
       record: async () => undefined,
       monitors: async () => this.monitors,
       nodes: async () => [...this.#nodes.values()],
-      controlPlaneProblem: async () => this.etcdProblem,
+      controlPlaneProblem: async (_signal, among = [...this.#nodes.keys()]) =>
+        this.etcdProblem ?? among.find((name) => name.startsWith("s") && !this.node(name).hasJoined),
       pause: () => this.pause,
       order: async ({ name }, order) => {
         const { isAlive, symptom, bootstrap } = this.node(name);
