@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -29,6 +30,12 @@ export interface Args {
 export const USAGE = `usage: node tools/deb/build.ts [--out DIR] [--apps DIR] [--kubernetes vX.Y] [PACKAGE...]
 packages: ${ALL_PACKAGES.join(" ")} (default: ${PACKAGE_NAMES.join(", ")})`;
 
+/** The Kubernetes minor version of new clusters, for example "v1.37". */
+export function defaultMinor(): string | undefined {
+  const modules = readFileSync(join(REPOSITORY, "tools/kube/go.mod"), "utf8");
+  return /^\tk8s\.io\/kubernetes (v\d+\.\d+)\./m.exec(modules)?.[1];
+}
+
 /** Parses the command line. Throws a TypeError if it does not match {@link USAGE}. */
 export function parse(argv: readonly string[]): Args {
   const { values, positionals } = parseArgs({
@@ -48,7 +55,7 @@ export function parse(argv: readonly string[]): Args {
   return {
     out: resolve(values.out),
     apps: resolve(values.apps),
-    kubernetes: values.kubernetes,
+    kubernetes: values.kubernetes && values.kubernetes !== defaultMinor() ? values.kubernetes : undefined,
     packages: packages.length > 0 ? packages : PACKAGE_NAMES,
   };
 }

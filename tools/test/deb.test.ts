@@ -4,7 +4,7 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "n
 import { tmpdir } from "node:os";
 import { join, matchesGlob } from "node:path";
 import { expect } from "chai";
-import { parse, REPOSITORY } from "../deb/args.ts";
+import { defaultMinor, parse, REPOSITORY } from "../deb/args.ts";
 import { deliver, fill, pack } from "../deb/dpkg.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 import { ALL_PACKAGES, PACKAGE_NAMES } from "../deb/packages.ts";
@@ -25,6 +25,12 @@ describe("deb: arguments", () => {
       out: "/tmp/x",
       packages: ["cluster-os"],
     });
+  });
+
+  it("takes the default's Kubernetes minor version for the default", () => {
+    expect(defaultMinor()).to.match(/^v1\.\d+$/);
+    expect(parse([`--kubernetes=${defaultMinor()}`])).to.deep.equal(parse([]));
+    expect(parse(["--kubernetes=v1.35"]).kubernetes).to.equal("v1.35");
   });
 
   it("builds cluster-os-image only on request", () => {
