@@ -8,7 +8,7 @@ import type { StorageCluster } from "./cluster.ts";
 import { expectFile, writeFile } from "./files.ts";
 import { WriteStream } from "./write-stream.ts";
 
-/** How long `drain` is watched while it must not finish. A worker's drain takes seconds otherwise. */
+/** How long `drain` is watched while it must not finish. */
 const BLOCKED_MS = 30_000;
 
 export function membership(cluster: StorageCluster): void {
@@ -31,7 +31,12 @@ export function membership(cluster: StorageCluster): void {
         return nodes.some(({ name, okToStop }) => name === drained.name && !okToStop);
       });
       let hasExited = false;
-      const drain = clusterOs(["drain", drained.name]).finally(() => (hasExited = true));
+      let isAtStorage = false;
+      const onLine = (line: string): void =>
+        void (isAtStorage ||= line.includes("waiting for shared storage"));
+      const drain = clusterOs(["drain", drained.name], { onLine }).finally(() => (hasExited = true));
+      // SLURM and the pods leave the node first.
+      await timed("drain checks storage", () => Promise.resolve(isAtStorage || hasExited), 5 * MINUTE_MS);
       await waitFor(() => Promise.resolve(hasExited), { what: "drain", timeoutMs: BLOCKED_MS }).catch(
         () => undefined,
       );
