@@ -1,15 +1,15 @@
 /** The kernel client's counters and settings are files in a temporary directory, and a script stands in for `sync`. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
 import { DIRTY_LIMIT_BYTES, limitDirtyPages } from "../src/mount/dirty-limit.ts";
 
 const PROGRAM = join(import.meta.dirname, "../../../infra/systemd/libexec/storage-flush");
 const STATS = "sys/kernel/debug/bdi/ceph-1/stats";
-const LOCK = "srv/cluster-os/system/flush.lock";
 
 describe("unwritten data", function () {
   this.timeout(60_000);
@@ -31,7 +31,6 @@ describe("unwritten data", function () {
     prefix = mkdtempSync(`${tmpdir()}/storage-flush-`);
     put("proc/self/mountinfo", `2 1 0:2 / ${prefix}/srv/cluster-os rw shared:1 - ceph x rw\n`);
     put(STATS, "BdiWriteback:   3 kB\nBdiReclaimable:   1 kB\nBdiWritten:   0 kB\n");
-    put(LOCK, "");
   });
   afterEach(() => rmSync(prefix, { recursive: true }));
 
@@ -58,14 +57,16 @@ describe("unwritten data", function () {
       expect(exitCode).to.equal(1);
     });
 
-  it("of another node keeps this node's Ceph daemons running", async () => {
-    put("run/cluster-os-storage/ceph/osd.asok", "");
-    const script = "touch locked; until [ -e synced ]; do sleep 0.1; done; sleep 1; touch finished";
-    const other = execa("flock", ["--shared", LOCK, "sh", "-c", script], { cwd: prefix });
-    await waitFor(() => existsSync(`${prefix}/locked`), { what: "the lock", timeoutMs: 30_000 });
-    await flush("touch synced", "--wait-for-others");
-    expect(existsSync(`${prefix}/finished`)).to.equal(true);
-    await other;
+  it("may be only a file's size, so a slow metadata server is awaited while the monitors have a quorum", async () => {
+    put(STATS, "BdiWriteback:   0 kB\nBdiWritten:   0 kB\n");
+    const monitor = createServer((socket) => socket.end()).listen(0, "127.0.0.1");
+    await once(monitor, "listening");
+    const { port } = monitor.address() as AddressInfo;
+    put("var/lib/cluster-os-storage/ceph.conf", `mon_host = [v2:127.0.0.1:${port}]\n`);
+    // The idle limit is a sixth of --stall.
+    const withQuorum = await flush("exec sleep 3", "--stall=12").finally(() => monitor.close());
+    expect(withQuorum).to.include({ exitCode: 0, stderr: "" });
+    expect((await flush("exec sleep 11", "--stall=12")).stderr).to.include("Ceph does not respond");
   });
 
   it("is limited strictly on CephFS only, by a ratio where Linux accepts no size", async () => {

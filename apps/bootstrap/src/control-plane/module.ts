@@ -1,4 +1,5 @@
 import type { AuditEvent } from "@cluster-os/admission";
+import type { AutopilotPolicy } from "@cluster-os/election";
 import { nodeName, type NodeId } from "@cluster-os/identity";
 import { anyOf, distinct, Notifier } from "@cluster-os/reconcile";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
@@ -19,6 +20,7 @@ import type { Trust } from "../server/admission/admission-service.ts";
 import { autopilotPolicy } from "../server/autopilot/policy.ts";
 import { CERTIFICATE_TOPIC, certificateHandler } from "../server/certificates/certificate-handler.ts";
 import { ControlPlane } from "../server/control-plane.ts";
+import { Returns } from "../server/returns.ts";
 import { mayRollBack } from "../upgrades/release/dpkg-installer.ts";
 import { StatusProbe } from "./status-probe.ts";
 
@@ -41,6 +43,8 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
   const probe = new StatusProbe(distribution);
   const isReady = (): boolean =>
     description.isReady && description.current.role === "server" && view.isServer(self);
+  const policy = (): AutopilotPolicy => autopilotPolicy(clusterSettings.current, timeouts);
+  const returns = new Returns(view);
   const controlPlane = new ControlPlane({
     distribution,
     view,
@@ -49,6 +53,7 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
     manifestsPath: settings.manifestsPath,
     mayRollBack,
     isReady,
+    awaited: () => returns.awaited,
     requestRegistration: async (to) => {
       const address = view.find(to)?.meshAddress;
       if (address === undefined) return;
@@ -61,10 +66,10 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
     otherClusters: otherClustersOf(protocol, { feed }),
     timeouts,
     autopilot: {
-      policy: () => autopilotPolicy(clusterSettings.current, timeouts),
+      policy,
       isZoneAware: () => clusterSettings.current.servers.zones === "Spread",
       etcdMembers: (signal) => namedMembers(probe, view, signal),
-      blocker: () => view.versionBlocker(),
+      blocker: () => view.versionBlocker() ?? returns.blocker(view.servers),
       nodes: () => autopilotNodes(view),
       nodeIdOf: (name) => view.roster().find(({ nodeId }) => nodeName(nodeId) === name)?.nodeId,
       known: () => ({ epoch: view.rolesEpoch, servers: view.servers }),
@@ -92,6 +97,7 @@ export function controlPlaneModule(context: ModuleContext): ControlPlaneModule {
         name: "control-plane",
         triggers: [requests.trigger, distinct(anyOf(description.changed, viewChanged), isReady)],
         round: async (signal) => {
+          returns.update(clock.now(), policy().graceMs);
           await probe.watch(() => controlPlane.round(signal));
           return isReady() ? timeouts.ms(LEASE_MS) : RESYNC_MS;
         },

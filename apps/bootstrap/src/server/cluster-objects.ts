@@ -37,6 +37,7 @@ export interface ClusterObjectsOptions {
   /** Every admitted node. */
   readonly roster: () => readonly RosterEntry[];
   readonly isServer: (nodeId: NodeId) => boolean;
+  readonly awaited?: (() => readonly NodeId[]) | undefined;
   /** The zone in each node's config file. */
   readonly configuredZones: () => ReadonlyMap<NodeId, string | undefined>;
   /** Revoked servers whose keys have not been replaced yet. */
@@ -133,13 +134,17 @@ export class ClusterObjects {
   async #reconcileClusterNodes(wallTime: number): Promise<void> {
     const { kube, watches, roster, isServer, exposedBy, configuredZones } = this.#options;
     const zones = configuredZones();
+    const awaited = this.#options.awaited?.() ?? [];
     const entries = new Map(roster().map((entry) => [nodeName(entry.nodeId), entry]));
     for (const node of await watches.clusterNodes.list(kube)) {
       const { name } = node.metadata;
       const entry = entries.get(name);
       const exposure = entry && isServer(entry.nodeId) ? planExposure(exposedBy()) : undefined;
       const states: Record<string, ConditionState> = {
-        Member: planMember(entry, readPending(node) !== undefined),
+        Member: planMember(
+          entry && { ...entry, isAwaited: awaited.includes(entry.nodeId) },
+          readPending(node) !== undefined,
+        ),
         IdentityVerified: planIdentity(entry?.nodeId, node.status?.nodeID),
         ...(exposure && { RootKeysExposed: exposure }),
       };

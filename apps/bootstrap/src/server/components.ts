@@ -51,6 +51,7 @@ export function createComponents(
     addressPlan,
     roster,
     isServer: (nodeId) => view.isServer(nodeId),
+    awaited: options.awaited,
     configuredZones: () =>
       new Map(view.members().map(({ member }) => [member.nodeId, member.description?.zone])),
     exposedBy: () => admission.revocations.exposedBy,

@@ -20,6 +20,8 @@ export interface ControlPlaneOptions {
   readonly mayRollBack: () => Promise<boolean>;
   /** Whether this node's API server is ready. */
   readonly isReady: () => boolean;
+  /** The nodes that may still return after a start of the whole cluster. */
+  readonly awaited?: () => readonly NodeId[];
   /** Requests that a member register its Kubernetes Node again. */
   readonly requestRegistration: (nodeId: NodeId) => Promise<void>;
   readonly trust: Trust;

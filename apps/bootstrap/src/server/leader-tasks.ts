@@ -117,7 +117,15 @@ export class LeaderTasks {
     const { view, clock } = this.#options;
     const { nodes, clusterNodes } = this.#watches;
     const exposedBy = this.#components()?.admission.revocations.exposedBy.join();
-    const inputs = [nodes.revision, clusterNodes.revision, exposedBy, this.#isInstalled, ...view.revision];
+    const awaited = this.#options.awaited?.().join();
+    const inputs = [
+      nodes.revision,
+      clusterNodes.revision,
+      exposedBy,
+      awaited,
+      this.#isInstalled,
+      ...view.revision,
+    ];
     await this.#tasks.nodes.run(inputs, clock.now(), async () => {
       const found = (await this.#components()?.objects.round(clock.wallTime())) ?? [];
       const nextDeadlineMs = await this.#components()?.restoration.round(found, clock.now());

@@ -10,7 +10,7 @@ export interface ConditionState {
 
 /** Computes the Member condition. `entry` is undefined for a node that was never admitted. */
 export function planMember(
-  entry: { readonly hasLeft: boolean } | undefined,
+  entry: { readonly hasLeft: boolean; readonly isAwaited?: boolean } | undefined,
   isPending = false,
 ): ConditionState {
   if (!entry && isPending) {
@@ -23,6 +23,12 @@ export function planMember(
   if (!entry) {
     return { status: "False", reason: "NotAdmitted", message: "no admission record matches this node name" };
   }
+  if (entry.isAwaited)
+    return {
+      status: "True",
+      reason: "Awaited",
+      message: "the node is admitted; the cluster has just started, and waits for it before replacing it",
+    };
   return entry.hasLeft
     ? {
         status: "False",

@@ -21,6 +21,8 @@ export interface StorageNode {
   readonly membership: "member" | "left" | "deleted";
   /** node-agent renews its Lease, so `storage` is current. */
   readonly isUp: boolean;
+  /** The whole cluster has just started, and this node may still be switched on. */
+  readonly isAwaited?: boolean;
   readonly hasEverReported: boolean;
   readonly isServer: boolean;
   readonly memoryBytes: number;
@@ -54,6 +56,7 @@ export function storageNodeOf(
     address: status?.addresses?.find(({ type }) => type === "Mesh")?.address,
     membership: isDeleted ? "deleted" : absence === undefined ? "member" : "left",
     isUp,
+    ...(member?.reason === "Awaited" && { isAwaited: true }),
     hasEverReported: status?.versions !== undefined,
     isServer,
     memoryBytes: storageBytes(status?.capabilities?.memory ?? "") ?? 0,

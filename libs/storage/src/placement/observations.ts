@@ -89,6 +89,7 @@ function factsOf(
   if (!state) return liveness;
   const missing = state.members.filter(({ name }) => !known.has(name));
   if (!cluster) return [...liveness, ...(state.founder === undefined ? [] : named("missing", missing))];
+  const isDue = ({ name }: { readonly name: string }): boolean => known.get(name)?.isAwaited !== true;
   const osds = state.members.filter((member) => isStoring(member) && !osdOf(cluster, member)?.up);
   const monitors = state.monitors.filter(({ name }) => !cluster.quorum.includes(name));
   return [
@@ -98,7 +99,7 @@ function factsOf(
       "up on WiFi",
       nodes.filter(({ isUp, hasOnlyWifi }) => isUp && hasOnlyWifi),
     ),
-    ...named("osd-down", osds),
-    ...named("monitor-down", monitors),
+    ...named("osd-down", osds.filter(isDue)),
+    ...named("monitor-down", monitors.filter(isDue)),
   ];
 }

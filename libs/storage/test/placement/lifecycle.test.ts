@@ -152,6 +152,15 @@ describe("storage placement", function () {
       expect(model.at("a").desired).not.to.have.property("monitorKey");
     });
 
+    it("starts the grace time only once a cluster that has just started no longer awaits the node", () => {
+      const model = grown("abc").add("d", SMALL).power("a", false);
+      const host = model.at("a");
+      host.node = { ...host.node, isAwaited: true };
+      expect([model.run(3600).storing, model.monitors]).to.deep.equal(["abc", "abc"]);
+      host.node = { ...host.node, isAwaited: false };
+      expect([model.run(590).storing, model.run(120).storing]).to.deep.equal(["abc", "bcd"]);
+    });
+
     it("keeps a dead node of three until another one comes", () => {
       const model = grown("abc");
       const { state } = model;
