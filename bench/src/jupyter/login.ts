@@ -5,18 +5,24 @@ import { KUBECTL, type Cluster } from "@cluster-os/lab-cluster";
 import { waitFor } from "@cluster-os/std/drivers";
 import { JupyterClient, type HubUser } from "@cluster-os/tools/jupyter-client";
 
-/** Adds a user and logs in from the laptop. Returns when the operator's trial spawns are over. */
+/** Like {@link addHubUser}, but returns when the operator's trial spawns are over. */
 export async function logIn(cluster: Cluster, machine: Machine): Promise<HubUser> {
-  const address = await machine.lanAddress();
-  if (address === undefined) throw new Error(`${machine.name} has no LAN address; run: make cluster`);
-  const until = (condition: string): Promise<string> =>
-    machine.run([
+  const user = await addHubUser(cluster, machine);
+  for (const condition of ["KubeSpawnerReady", "SlurmSpawnerReady"])
+    await machine.run([
       ...KUBECTL,
       "wait",
       `jupyterhub/${JUPYTERHUB_NAME}`,
       `--for=condition=${condition}`,
       "--timeout=10m",
     ]);
+  return user;
+}
+
+/** Adds a user and logs in from the laptop. */
+export async function addHubUser(cluster: Cluster, machine: Machine): Promise<HubUser> {
+  const address = await machine.lanAddress();
+  if (address === undefined) throw new Error(`${machine.name} has no LAN address; run: make cluster`);
   const laptop = cluster.lab.laptop();
   const caFile = `${(await laptop.run(["pwd"])).trim()}/ca.crt`;
   const curl = ["curl", "--silent", "--fail", "--max-time", "10"];
@@ -31,13 +37,6 @@ export async function logIn(cluster: Cluster, machine: Machine): Promise<HubUser
   const added = await cluster.must(["user", "add", name, "-o", "json"]);
   const { passwordLink } = JSON.parse(added) as { readonly passwordLink: string };
   const password = randomBytes(12).toString("base64url");
-  const user = await new JupyterClient(laptop, caFile).redeemLink(
-    `https://${address}`,
-    name,
-    passwordLink,
-    password,
-  );
-  await until("KubeSpawnerReady");
-  await until("SlurmSpawnerReady");
-  return user;
+  const client = new JupyterClient(laptop, caFile, machine.slowness);
+  return client.redeemLink(`https://${address}`, name, passwordLink, password);
 }
