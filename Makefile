@@ -151,7 +151,7 @@ test-upgrade: deps ## Upgrade Kubernetes through every minor version, and join n
 test-chaos: NODES =
 test-chaos: node $(if $(SEED)$(DRIVER),,test-long) ## Run the long scenarios, then inject random faults for MINUTES on NODES machines; with SEED or DRIVER, only the faults
 	cd e2e && $(addprefix CLUSTER_OS_DRIVER=,$(DRIVER)) node --conditions=@cluster-os/source chaos/main.ts --seed $(or $(SEED),1) --minutes $(or $(MINUTES),30) \
-	  $(addprefix --nodes ,$(NODES)) --report ../dist/chaos.md
+	  $(addprefix --nodes ,$(NODES)) $(if $(HUB),--hub) --report ../dist/chaos.md
 
 ##@ Test on virtual machines
 

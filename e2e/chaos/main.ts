@@ -1,7 +1,7 @@
 /**
  * Injects random faults into a lab, and checks after each round that nothing was lost:
  *
- *     main.ts --seed N --minutes N [--nodes N] [--report FILE]
+ *     main.ts --seed N --minutes N [--nodes N] [--hub] [--report FILE]
  *
  * Exits with 1 after the first round with a violation, and saves the journals in dist/logs. Removes the lab at the end, unless
  * CLUSTER_OS_KEEP_LAB is set.
@@ -26,6 +26,7 @@ import { failuresOf, renderRun, type Results, type RoundResult } from "./report.
 import { runRound } from "./round.ts";
 import { drawRounds } from "./schedule.ts";
 import { Snapshots } from "./snapshots.ts";
+import { StatusWatch } from "./status-watch.ts";
 import { NAMESPACE, Writer } from "./writer.ts";
 
 /** Short enough that a worker replaces a failed server in some rounds. */
@@ -44,6 +45,7 @@ const { values } = readArguments({
     seed: { type: "string", default: "1" },
     minutes: { type: "string", default: "30" },
     nodes: { type: "string" },
+    hub: { type: "boolean", default: false },
     report: { type: "string" },
   },
 });
@@ -84,7 +86,7 @@ async function boot(nodeCount: number): Promise<Lab> {
   const cluster = new Cluster({
     name: LAB,
     nodes: nodeCount,
-    features: "storage",
+    features: values.hub ? "all" : "storage",
     ...SLOW_NODES,
     waits: { ...SLOW_NODES.waits, atLeastMs: RECOVERY_TIMEOUT_MS, everyMs: POLL_MS },
   });
@@ -106,10 +108,12 @@ async function runRounds(lab: Lab, { seed, nodes, minutes }: RunOptions): Promis
   const snapshots = new Snapshots(home.tally);
   // Jobs do not flush ceph-fuse.
   const outputs = hasOwnKernel ? new JobOutputs() : undefined;
-  const context = { lab, identity, writer, home, borrowers, snapshots, outputs, jobs: [] };
+  const status = new StatusWatch(await lab.machines(), { hasHub: values.hub });
+  const context = { lab, identity, writer, home, status, borrowers, snapshots, outputs, jobs: [] };
   const untilMs = performance.now() + minutes * MINUTE_MS;
   const stopping = new AbortController();
   const writing = Promise.all([writer.run(stopping.signal), home.run(stopping.signal)]);
+  status.start(stopping.signal);
   const rounds: RoundResult[] = [];
   try {
     for (const round of drawRounds(seed, nodes, { startsWithPowerCuts: hasOwnKernel })) {

@@ -16,6 +16,7 @@ import { POLL_MS, RECOVERY_TIMEOUT_MS, waitForRecovery } from "./recovery.ts";
 import type { RoundResult } from "./report.ts";
 import { describeFault, isTargeted, type Round } from "./schedule.ts";
 import type { Snapshots } from "./snapshots.ts";
+import type { StatusWatch } from "./status-watch.ts";
 import type { Writer } from "./writer.ts";
 
 export interface RoundContext {
@@ -23,6 +24,7 @@ export interface RoundContext {
   readonly identity: Identity;
   readonly writer: Writer;
   readonly home: HomeWriter;
+  readonly status: StatusWatch;
   readonly borrowers: Borrowers;
   readonly snapshots: Snapshots;
   readonly outputs: JobOutputs | undefined;
@@ -40,6 +42,7 @@ export async function runRound(round: Round, context: RoundContext): Promise<Rou
   await runSteps(round, context, progress).catch((error: unknown) =>
     progress.violations.push(describeError(error)),
   );
+  progress.violations.push(...context.status.takeViolations());
   log(`round ${round.number}: ${progress.violations.join("; ") || "no violations"}`);
   const now = performance.now();
   return {

@@ -84,6 +84,10 @@ spec:
                   enum:
                     - Approved
                     - Revoked
+                description:
+                  description: Where to find the PC, for example `room 2, left`. `cluster-os status` and alerts show it.
+                  type: string
+                  maxLength: 100
                 unschedulable:
                   description: Stops new pods and jobs from being scheduled on the node, like `kubectl cordon`. Running work continues.
                   type: boolean

@@ -139,3 +139,55 @@ tests:
         eval_time: 60m
         exp_samples:
           - { labels: '{alertname="OperatorFailing",controller="stuck"}', value: 1 }
+  - name: a cluster starts without one node for 30 minutes, and another node fails meanwhile
+    interval: 1m
+    input_series:
+      - { series: "cluster_os_starting", values: 1x29 0x30 }
+      - { series: 'cluster_os_node_awaited{instance="late"}', values: 1x29 stale }
+      - { series: 'cluster_os_node_info{instance="late",pc="room {{ 2 }}"}', values: 1x60 }
+      - { series: 'up{job="bootstrap",instance="late"}', values: 0x60 }
+      - { series: 'up{job="bootstrap",instance="fails"}', values: 1x20 0x4 1x35 }
+      - { series: 'up{job="etcd",instance="a"}', values: 0x29 1x30 }
+      - { series: "etcd_server_has_leader", values: 0x60 }
+      - { series: "cluster_os_kubernetes_ready", values: 0x29 1x30 }
+      - { series: "cluster_os_hub_ready", values: 0x29 1x30 }
+      - { series: 'cluster_os_slurm_condition{condition="Ready"}', values: 1x60 }
+      - { series: 'cluster_os_service_unresponsive{service="slurm"}', values: 1x60 }
+      - { series: 'cluster_os_storage_condition{condition="Ready"}', values: 0x29 1x30 }
+      - { series: "cluster_os_storage_capacity_bytes", values: 100x60 }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 19m, exp_samples: [] }
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 24m
+        exp_samples:
+          - { labels: '{alertname="NodeDown",instance="fails"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="NodeDown"}', value: 1 }
+          - { labels: '{alertname="EtcdNoLeader"}', value: 1 }
+          - { labels: '{alertname="SlurmNotReady"}', value: 1 }
+    alert_rule_test:
+      - alertname: NodeDown
+        eval_time: 32m
+        exp_alerts:
+          - exp_labels: { instance: late, severity: critical }
+            exp_annotations: { summary: "late does not respond; check its power and network [room {{ 2 }}]" }
+  - name: a node that cannot join raises one alert, with its last error
+    interval: 1m
+    input_series:
+      - { series: 'cluster_os_node_join_error{instance="b",error="first"}', values: 1x13 stale }
+      - { series: 'cluster_os_node_join_error{instance="b",error="last"}', values: _x14 1x10 }
+      - { series: 'cluster_os_problems{instance="b"}', values: 1x20 }
+      - { series: 'cluster_os_kubernetes_ready{instance="b"}', values: 0x20 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="NodeCannotJoin"}', value: 1 }
+    alert_rule_test:
+      - alertname: NodeCannotJoin
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { instance: b, severity: warning }
+            exp_annotations: { summary: "b: last" }

@@ -1,48 +1,56 @@
 # Alert rules for the targets that the cluster lists. `cluster-os status` and the messages show the summary,
-# which states what is wrong and, after a semicolon, what to do.
+# which states what is wrong and, after a semicolon, what to do. It ends with the PC in brackets, if that is known.
+# `cluster_os_starting` and `cluster_os_node_awaited` hold alerts back while the PCs return from a shutdown.
 groups:
   - name: nodes
     rules:
       - alert: NodeDown
-        expr: max by (instance) (up{job=~"node|bootstrap"}) == 0
+        expr: max by (instance) (up{job=~"node|bootstrap"}) == 0 unless on (instance) cluster_os_node_awaited
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not respond; check its power and network"
+          summary: "{{ $labels.instance }} does not respond; check its power and network{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}"
+      # The error is not a label of the alert, because its text may change with each attempt.
+      - alert: NodeCannotJoin
+        expr: max by (instance) (cluster_os_node_join_error)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}: {{ with printf `cluster_os_node_join_error{instance=%q}` $labels.instance | query }}{{ (first .).Labels.error }}{{ end }}"
       - alert: ExporterDown
-        expr: up == 0 unless on (instance) max by (instance) (up{job=~"node|bootstrap"}) == 0
+        expr: up == 0 unless on (instance) max by (instance) (up{job=~"node|bootstrap"}) == 0 unless on () cluster_os_starting == 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "cannot scrape {{ $labels.job }} on {{ $labels.instance }}; check that it is installed and running"
+          summary: "cannot scrape {{ $labels.job }} on {{ $labels.instance }}; check that it is installed and running{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}"
       - alert: NodeProblem
-        expr: cluster_os_problems > 0
+        expr: cluster_os_problems > 0 unless on (instance) cluster_os_node_join_error unless on () cluster_os_starting == 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} reports a problem; run cluster-os doctor there"
+          summary: "{{ $labels.instance }} reports a problem; run cluster-os doctor there{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}"
       - alert: DiskAlmostFull
         expr: min by (instance, device) (node_filesystem_avail_bytes / node_filesystem_size_bytes) < 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.device }} on {{ $labels.instance }} is over 90% full; free some space"
+          summary: "{{ $labels.device }} on {{ $labels.instance }} is over 90% full; free some space{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}"
       - alert: MemoryAlmostFull
         expr: node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes < 0.05
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has under 5% of its memory left; stop or move workloads"
+          summary: "{{ $labels.instance }} has under 5% of its memory left; stop or move workloads{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}"
       - alert: MeshPeersUnreachable
         expr: cluster_os_mesh_peers_connected + 1 < on (instance) cluster_os_members{status="alive"}
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has no tunnel to some live nodes; run cluster-os doctor there"
+          summary: "{{ $labels.instance }} has no tunnel to some live nodes; run cluster-os doctor there{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}"
   - name: control-plane
     rules:
       - alert: EtcdNoLeader
-        expr: max(etcd_server_has_leader) == 0
+        expr: max(etcd_server_has_leader) == 0 unless on () cluster_os_starting == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -54,20 +62,20 @@ groups:
         annotations:
           summary: "etcd on {{ $labels.instance }} is over 80% full; delete unused objects"
       - alert: KubernetesNotReady
-        expr: cluster_os_kubernetes_ready == 0
+        expr: cluster_os_kubernetes_ready == 0 unless on (instance) cluster_os_node_join_error unless on () cluster_os_starting == 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "Kubernetes is not ready on {{ $labels.instance }}; run cluster-os doctor there"
+          summary: "Kubernetes is not ready on {{ $labels.instance }}; run cluster-os doctor there{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}"
       - alert: OperatorDown
-        expr: count by (job) (last_over_time(up{job=~"(clusternode|jupyterhub|slurm|workspace)-operator"}[1d])) unless on (job) leader_election_master_status == 1
+        expr: count by (job) (last_over_time(up{job=~"(clusternode|jupyterhub|slurm|workspace)-operator"}[1d])) unless on (job) leader_election_master_status == 1 unless on () cluster_os_starting == 1
         for: 10m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has no leader; see kubectl get pods --namespace=cluster-os"
       # Retries are up to 17 minutes apart. `for` is longer than the errors' window, so one short outage cannot fire it.
       - alert: OperatorFailing
-        expr: sum by (job, controller) (increase(controller_runtime_reconcile_total{result="error"}[20m])) > 0 unless sum by (job, controller) (increase(controller_runtime_reconcile_total{result!="error"}[5m])) > 0
+        expr: sum by (job, controller) (increase(controller_runtime_reconcile_total{result="error"}[20m])) > 0 unless sum by (job, controller) (increase(controller_runtime_reconcile_total{result!="error"}[5m])) > 0 unless on () cluster_os_starting == 1
         for: 25m
         labels: { severity: critical }
         annotations:
@@ -75,25 +83,25 @@ groups:
   - name: services
     rules:
       - alert: SlurmNotReady
-        expr: max(cluster_os_slurm_condition{condition="Ready"}) == 0
+        expr: (max(cluster_os_slurm_condition{condition="Ready"}) == 0 or max(cluster_os_service_unresponsive{service="slurm"}) == 1) unless on () cluster_os_starting == 1
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: "SLURM is not ready; see kubectl describe slurmcluster"
       - alert: SlurmNoFailover
-        expr: max(cluster_os_slurm_condition{condition="FailoverReady"}) == 0 and max(cluster_os_slurm_nodes_known) >= 3
+        expr: max(cluster_os_slurm_condition{condition="FailoverReady"}) == 0 and max(cluster_os_slurm_nodes_known) >= 3 unless on () cluster_os_starting == 1
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "the SLURM controller cannot fail over; see kubectl describe slurmcluster"
       - alert: SlurmNodesDown
-        expr: max(cluster_os_slurm_nodes{state="down"}) > 0
+        expr: max(cluster_os_slurm_nodes{state="down"}) > 0 unless on () cluster_os_starting == 1
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "SLURM nodes are down; see sinfo -R"
       - alert: HubNotReady
-        expr: max(cluster_os_hub_ready) == 0
+        expr: max(cluster_os_hub_ready) == 0 unless on () cluster_os_starting == 1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -102,14 +110,14 @@ groups:
   - name: storage
     rules:
       - alert: StorageUnavailable
-        expr: max(cluster_os_storage_condition{condition="Ready"}) == 0 and max(max_over_time(cluster_os_storage_capacity_bytes[15d])) > 0 unless max(cluster_os_storage_disabled) == 1
+        expr: max(cluster_os_storage_condition{condition="Ready"}) == 0 and max(max_over_time(cluster_os_storage_capacity_bytes[15d])) > 0 unless max(cluster_os_storage_disabled) == 1 unless on () cluster_os_starting == 1
         for: 5m
         keep_firing_for: 2m
         labels: { severity: critical }
         annotations:
           summary: "the shared file system is not available; turn on any node that is off, and run cluster-os doctor"
       - alert: StorageDegraded
-        expr: max(cluster_os_storage_condition{condition="Redundant"}) == 0 and count(max by (node) (cluster_os_storage_osd_up)) > 1
+        expr: max(cluster_os_storage_condition{condition="Redundant"}) == 0 and count(max by (node) (cluster_os_storage_osd_up)) > 1 unless on () cluster_os_starting == 1
         for: 15m
         keep_firing_for: 2m
         labels: { severity: warning }
@@ -123,12 +131,12 @@ groups:
         annotations:
           summary: "shared files exist on only one node; run cluster-os storage add-disk on another node, or free space there"
       - alert: StorageDiskDown
-        expr: min by (node) (cluster_os_storage_osd_up) == 0 and on (node) label_replace(up{job="bootstrap"} == 1, "node", "$1", "instance", "(.+)")
+        expr: min by (node) (cluster_os_storage_osd_up) == 0 and on (node) label_replace(up{job="bootstrap"} == 1, "node", "$1", "instance", "(.+)") unless on () cluster_os_starting == 1
         for: 5m
         keep_firing_for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "a storage disk of {{ $labels.node }} is down; check its cables, and run cluster-os doctor there"
+          summary: "a storage disk of {{ $labels.node }} is down; check its cables, and run cluster-os doctor there{{ with printf `cluster_os_node_info{instance=%q}` $labels.node | query }} [{{ (first .).Labels.pc }}]{{ end }}"
       - alert: StorageAlmostFull
         expr: max(cluster_os_storage_condition{condition="NearFull"}) == 1
         for: 5m
@@ -157,28 +165,28 @@ groups:
         keep_firing_for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "disk {{ $labels.device }} ({{ $labels.disk }}) of {{ $labels.instance }} fails its SMART check; replace it now"
+          summary: "disk {{ $labels.device }} ({{ $labels.disk }}) of {{ $labels.instance }} fails its SMART check; replace it now{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}"
       - alert: DiskErrorsGrowing
         expr: cluster_os_disk_errors > min_over_time(cluster_os_disk_errors[1d])
         keep_firing_for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "disk {{ $labels.device }} ({{ $labels.disk }}) of {{ $labels.instance }} has new bad sectors; check your backups, and replace it soon"
+          summary: "disk {{ $labels.device }} ({{ $labels.disk }}) of {{ $labels.instance }} has new bad sectors; check your backups, and replace it soon{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}"
       - alert: DisksUnchecked
         expr: cluster_os_disks_unchecked == 1
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} cannot check its disks; run apt-get install smartmontools there"
+          summary: "{{ $labels.instance }} cannot check its disks; run apt-get install smartmontools there{{ with printf `cluster_os_node_info{instance=%q}` $labels.instance | query }} [{{ (first .).Labels.pc }}]{{ end }}"
   - name: backups
     rules:
       - alert: BackupOverdue
-        expr: max(cluster_os_backup_overdue) == 1
+        expr: max(cluster_os_backup_overdue) == 1 unless on () cluster_os_starting == 1
         for: 1h
         labels: { severity: critical }
         annotations:
           summary: "there has been no complete backup for two days; run cluster-os backup status, then cluster-os backup now"
       - alert: BackupTargetMissing
-        expr: max(cluster_os_backup_problem{reason="TargetMissing"}) == 1
+        expr: max(cluster_os_backup_problem{reason="TargetMissing"}) == 1 unless on () cluster_os_starting == 1
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -202,7 +210,7 @@ groups:
         annotations:
           summary: "the backup repository is damaged; run cluster-os backup status for the repair"
       - alert: BackupFailed
-        expr: max(cluster_os_backup_problem{reason!~"TargetMissing|TargetFull|AccessDenied|WrongPassword|Damaged"}) == 1
+        expr: max(cluster_os_backup_problem{reason!~"TargetMissing|TargetFull|AccessDenied|WrongPassword|Damaged"}) == 1 unless on () cluster_os_starting == 1
         for: 1m
         labels: { severity: warning }
         annotations:

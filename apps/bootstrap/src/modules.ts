@@ -43,12 +43,12 @@ export async function createModules(context: ModuleContext): Promise<readonly Mo
   add(netbootModule(context));
   add(addonsModule(context, { firewall, controlPlane }));
   const backup = add(backupModule(context, { controlPlane }));
-  add(monitoringModule(context, { mesh, controlPlane, backup }));
+  const monitoring = add(monitoringModule(context, { mesh, controlPlane, backup }));
   add(shutdownModule(context));
   add(recoveryModule(context, { kubernetes, snapshots }));
   const departure = add(departureModule(context, { mesh, firewall, lan, controlPlane, kubernetes }));
   const status = add(
-    statusModule(context, { mesh, firewall, time, controlPlane, kubernetes, images, departure }),
+    statusModule(context, { mesh, firewall, time, controlPlane, kubernetes, images, departure, monitoring }),
   );
   add(peerApiModule(context, { mesh, status, modules }));
   return modules;

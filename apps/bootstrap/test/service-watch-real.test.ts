@@ -24,7 +24,7 @@ describe("the state of the services, on a real API server", function () {
   });
   after(() => api?.[Symbol.asyncDispose]());
 
-  it("becomes unknown while the API or an operator is down", async () => {
+  it("becomes unknown after a restart, and while the API or an operator is down", async () => {
     using admin = new KubeClient(await connectAs(api, "admin", "system:masters"));
     using server = new KubeClient(await connectAs(api, "server", SERVERS_GROUP));
     const conditions = [
@@ -53,6 +53,14 @@ describe("the state of the services, on a real API server", function () {
     });
     const read = async (kube?: KubeClient) =>
       describeServices(await watch.read(kube, [], new AbortController().signal));
+    const clock = { now: () => now, wallTime: () => now };
+    const restarted = new ServiceWatch({ clock, timeouts: Timeouts.DEFAULT }, () => now + 1);
+    const starting = "unknown since 2026-01-01 10:00 UTC (Starting)";
+    expect(describeServices(await restarted.read(server, [], new AbortController().signal))).to.deep.equal({
+      storage: starting,
+      slurm: starting,
+      hub: starting,
+    });
     expect(await read(server)).to.include({ slurm: "ready" });
     now += 60_000;
     expect(await read()).to.include({ slurm: "unknown since 2026-01-01 10:00 UTC (ApiDown)" });

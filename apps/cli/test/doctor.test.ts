@@ -143,6 +143,13 @@ interface Case {
 }
 
 const CASES: readonly Case[] = [
+  {
+    name: "another node that cannot join",
+    facts: facts({
+      cluster: { ...clusterStatus(), problems: [{ kind: "cannot-join", node: "n-d", message: "no swap" }] },
+    }),
+    expected: ["cannot-join error: n-d: no swap"],
+  },
   ...[...STORAGE_CASES, ...ENVIRONMENT_CASES, ...JUPYTER_CASES, ...SLURM_HEALTH_CASES].map(
     ({ change, ...rest }) => ({
       ...rest,

@@ -70,9 +70,11 @@ describe("status near an end of support", () => {
     ]);
   });
 
-  it("prints the same JSON", async () => {
+  it("lists it in JSON as a notice, and not as a problem", async () => {
     const { stdout } = await type("status -o json", { localHost, nowMs: late });
-    expect(JSON.parse(stdout)).to.deep.equal(clusterStatus());
+    expect(JSON.parse(stdout))
+      .to.deep.include({ ...clusterStatus(), problems: [] })
+      .and.have.nested.property("notices[0].kind", "end-of-support");
   });
 
   it("in a lab, reports the lab's versions and not the host's", async () => {

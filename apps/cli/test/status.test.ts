@@ -1,6 +1,16 @@
 import { ClusterStatus } from "@cluster-os/api";
 import { expect } from "chai";
-import { clusterStatus, expectGolden, FakeLab, FakeMachine, nodeStatus, type } from "./support.ts";
+import { filesystem, MOUNTED } from "./storage-fixtures.ts";
+import {
+  clusterStatus,
+  expectGolden,
+  FakeLab,
+  FakeMachine,
+  NAMES,
+  nodeStatus,
+  NOW_MS,
+  type,
+} from "./support.ts";
 
 const three = (): readonly FakeMachine[] => [1, 2, 3].map((number) => new FakeMachine(number));
 
@@ -92,7 +102,7 @@ describe("status", () => {
     const machines = three();
     if (machines[0]) machines[0].response = new Error("still booting");
     const { stdout } = await type("status -o json", { lab: know(machines, clusterStatus(1)) });
-    expect(ClusterStatus.parse(JSON.parse(stdout))).to.deep.equal(clusterStatus(1));
+    expect(ClusterStatus.parse(JSON.parse(stdout))).to.deep.include(clusterStatus(1));
   });
 
   it("fails if no node responds", async () => {
@@ -102,5 +112,80 @@ describe("status", () => {
     const lab = new FakeLab(machine);
     expect((await type("status", { lab })).stdout).to.include("m1 (n-aaaaaaaaaa) is off; start it");
     expect((await type("status -o json", { lab })).stderr).to.include("all lab machines are off");
+  });
+});
+
+describe("status on a server", () => {
+  const [, SECOND, THIRD] = NAMES;
+  const server = (change: Partial<ClusterStatus>): FakeMachine =>
+    Object.assign(new FakeMachine(1), { cluster: { ...clusterStatus(), problems: [], ...change } });
+  const json = async (localHost: FakeMachine): Promise<ClusterStatus> =>
+    ClusterStatus.parse(JSON.parse((await type("status -o json", { localHost })).stdout));
+
+  it("names a node that cannot join and a dead PC, alike in text and JSON", async () => {
+    const pc = { description: "room 2,\x1bleft", product: { make: "Dell", model: "7050", serial: "4XK2" } };
+    const localHost = server({
+      nodes: clusterStatus(3).nodes.map((node) => (node.name === THIRD ? { ...node, ...pc } : node)),
+      problems: [{ kind: "cannot-join", node: SECOND, message: "[ERROR Swap]" }],
+    });
+    const lines = [
+      `the others see ${THIRD} as failed [room 2, left; Dell 7050, serial 4XK2]`,
+      `${SECOND}: [ERROR Swap]`,
+    ];
+    expect((await json(localHost)).problems?.map(({ message }) => message)).to.deep.equal(lines);
+    expect((await type("status", { localHost })).stdout)
+      .to.include(`Problems:\n  ${lines.join("\n  ")}\n`)
+      .and.match(/Dell 7050 +4XK2 +room 2, left\n/);
+  });
+
+  it("lists an unclean boot once, as a notice", async () => {
+    const problem = { kind: "unclean-boot", message: "it lost power" };
+    const localHost = server({ problems: [{ ...problem, node: NAMES[0] }] });
+    localHost.response = nodeStatus(1, { problems: [problem] });
+    const { problems, notices } = await json(localHost);
+    expect([problems, notices?.map(({ kind }) => kind)]).to.deep.equal([[], ["unclean-boot"]]);
+  });
+
+  it("shows no operator's report that the servers cannot confirm", async () => {
+    const unknown = { state: "unknown", summary: "unknown since then" } as const;
+    const changes: Partial<ClusterStatus>[] = [
+      { services: {}, problems: [{ kind: "status-unknown", message: "" }] },
+      { services: { storage: unknown, hub: unknown } },
+    ];
+    for (const change of changes) {
+      const localHost = Object.assign(server(change), { hasJupyter: true, storageReport: MOUNTED });
+      localHost.filesystems = [filesystem(3)];
+      const status = { conditions: [{ type: "Ready", status: "True" }] };
+      localHost.objects.set("/jupyterhubs/default", { spec: {}, status });
+      const { stdout } = await type("status", { localHost });
+      expect(stdout)
+        .to.match(/^Storage: unknown/m)
+        .and.match(/^JupyterHub: \S+, unknown/m);
+    }
+  });
+
+  it("names a pod that is stuck in Terminating", async () => {
+    const pod = (name: string, minutes?: number): object => ({
+      metadata: {
+        name,
+        namespace: "a",
+        deletionTimestamp: minutes && new Date(NOW_MS - minutes * 60_000).toISOString(),
+      },
+      spec: { nodeName: SECOND },
+    });
+    const localHost = server({});
+    localHost.objects.set("/pods", { metadata: {}, items: [pod("runs"), pod("stops", 1), pod("stuck", 5)] });
+    const { problems = [] } = await json(localHost);
+    expect(problems).to.have.length(1);
+    expect(problems[0]?.message).to.include("a/stuck has been stuck in Terminating for 5 min");
+  });
+
+  it("describe stores one short line, and notices if the cluster drops it", async () => {
+    const localHost = server({});
+    expect((await type(`describe ${SECOND} attic`, { localHost })).stderr).to.include("upgrade has finished");
+    localHost.respond = ({ body }) => body as object;
+    expect((await type(`describe ${SECOND} attic`, { localHost })).stdout).to.equal(`${SECOND}: attic\n`);
+    for (const text of ["a\nb", "x".repeat(101)])
+      expect((await type(`describe ${SECOND} ${text}`, { localHost })).stderr).to.include("one line");
   });
 });

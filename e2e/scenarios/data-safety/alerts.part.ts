@@ -108,7 +108,9 @@ export function alertsForDeadNode(lab: Lab): void {
       await eventually(
         "the mail",
         async () =>
-          expect(latest(), received()).to.equal(`${name} does not respond; check its power and network`),
+          expect(latest(), received()).to.match(
+            new RegExp(`^${name} does not respond; check its power and network`),
+          ),
         4 * MINUTE_MS,
       );
     } finally {

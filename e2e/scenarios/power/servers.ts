@@ -1,7 +1,6 @@
-import { ClusterStatus } from "@cluster-os/api";
-import { expect } from "chai";
 import { reachHub } from "../../support/jupyter.ts";
 import { MINUTE_MS } from "../../support/scenario.ts";
+import { expectNoProblems } from "../../support/status.ts";
 import { addUser } from "../../support/users.ts";
 import { PowerCluster } from "./cluster.ts";
 
@@ -17,12 +16,7 @@ export class ServerCluster extends PowerCluster {
   override async recover(): Promise<void> {
     await super.recover();
     await reachHub(this.lab, this.first.machine, 8 * MINUTE_MS);
-    const check = async (): Promise<void> => {
-      const output = await this.first.machine.run(["cluster-os", "status", "--output=json"]);
-      const { nodes, controlPlane } = ClusterStatus.parse(JSON.parse(output));
-      expect(nodes.map(({ status }) => status)).to.deep.equal(this.machines.map(() => "healthy"));
-      expect(controlPlane.voters.filter(({ healthy }) => !healthy)).to.deep.equal([]);
-    };
+    const check = (): Promise<void> => expectNoProblems(this.first.machine);
     await this.eventually("a status without problems", check, 8 * MINUTE_MS);
   }
 }

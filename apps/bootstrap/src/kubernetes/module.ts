@@ -28,6 +28,7 @@ import { OperationRecordFile } from "./operation-record.ts";
 import { balancedServers } from "./balanced-servers.ts";
 import { KubernetesController } from "./controller.ts";
 import { liveServers, observeKubernetes, placementOf, unreadyServers } from "./observe.ts";
+import { LastingError } from "./lasting-error.ts";
 import { OtherServers } from "./other-servers.ts";
 import { ownSlot } from "./own-slot.ts";
 import { kubernetesPeriodMs } from "./pace.ts";
@@ -65,6 +66,7 @@ export class KubernetesModule implements Module {
   readonly #readmission: Readmission;
   readonly #registration: Registration;
   readonly #controller: KubernetesController;
+  readonly #error = new LastingError();
   #mayLackRules = false;
   #repairMs = RESYNC_MS;
 
@@ -117,7 +119,9 @@ export class KubernetesModule implements Module {
       logger: logger.child({ part: "kubernetes" }),
     });
     this.#controller = this.#createController();
-    this.loops = [{ name: "kubernetes", triggers: this.#triggers(), round: (signal) => this.#round(signal) }];
+    this.loops = [
+      { name: "kubernetes", triggers: this.#triggers(), round: (signal) => this.#observedRound(signal) },
+    ];
     this.peerHandlers = { [REGISTER_TOPIC]: this.#registration.handler };
   }
 
@@ -125,9 +129,10 @@ export class KubernetesModule implements Module {
     return this.#controller.state;
   }
 
-  /** What keeps this node from joining, and needs an administrator. */
+  /** What keeps this node from joining or from running Kubernetes, and needs an administrator. */
   get joinProblems(): readonly Problem[] {
-    return this.state === "waiting" ? this.#modules.upgrade.join.problems : [];
+    const ofVersion = this.state === "waiting" ? this.#modules.upgrade.join.problems : [];
+    return ofVersion.length > 0 ? ofVersion : this.#error.problems(this.settledRole !== undefined);
   }
 
   /** The role that this node has in Kubernetes; undefined before it has joined, and during a role change. */
@@ -198,6 +203,17 @@ export class KubernetesModule implements Module {
       delayed(hostChanged, HOST_CHANGE_MS),
       ...(rulesDeleted ? [recording(rulesDeleted, () => (this.#mayLackRules = true))] : []),
     ];
+  }
+
+  async #observedRound(signal: AbortSignal): Promise<number> {
+    try {
+      const nextMs = await this.#round(signal);
+      this.#error.succeeded(this.settledRole !== undefined);
+      return nextMs;
+    } catch (error) {
+      this.#error.failed(error, this.#context.clock.now());
+      throw error;
+    }
   }
 
   async #round(signal: AbortSignal): Promise<number> {

@@ -1,4 +1,4 @@
-import type { NodeStatus } from "@cluster-os/api";
+import type { ClusterStatus, NodeStatus } from "@cluster-os/api";
 import { UNDONE_NETWORK_PATH } from "@cluster-os/config";
 import { readHostNetworks } from "@cluster-os/mesh/drivers";
 import { readFileIfExists } from "@cluster-os/std/drivers";
@@ -11,6 +11,8 @@ import { addressPlanProblems } from "../mesh/address-plan-problems.ts";
 import { observeMesh, type MeshObservation } from "../mesh/interface.ts";
 import type { MeshModule } from "../mesh/module.ts";
 import type { Module, ModuleContext } from "../module.ts";
+import type { MonitoringModule } from "../monitoring/module.ts";
+import { NODE_REPORT_TOPIC, nodeReportHandler } from "../monitoring/nodes/report.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
 import type { TimeModule } from "../time/module.ts";
 import { renderMetrics } from "./metrics.ts";
@@ -26,6 +28,7 @@ interface Dependencies {
   readonly kubernetes: KubernetesModule;
   readonly images: ImagesModule;
   readonly departure: DepartureModule;
+  readonly monitoring: MonitoringModule;
 }
 
 export interface StatusModule extends Module {
@@ -37,17 +40,21 @@ export interface StatusModule extends Module {
 export function statusModule(context: ModuleContext, modules: Dependencies): StatusModule {
   const { protocol, feed, view, peers, distribution, timeouts, clock } = context;
   const status = () => nodeStatus(context, modules);
+  const cluster = async (): Promise<ClusterStatus> => {
+    const observed = await distribution.status(timeouts.signal(4_000));
+    const autopilot = autopilotStatus(modules.controlPlane.autopilot, clock.now());
+    return clusterStatus(view, protocol.status.clusterId, observed, autopilot);
+  };
   return {
     metrics: async () => renderMetrics(await status()),
-    peerHandlers: { [SUPPORT_TOPIC]: supportHandler(view, timeouts) },
+    peerHandlers: {
+      [SUPPORT_TOPIC]: supportHandler(view, timeouts),
+      [NODE_REPORT_TOPIC]: nodeReportHandler(view, status),
+    },
     routes: {
       status,
       // An administrator requests this, so it queries etcd. node-agent requests `status`, which is cached.
-      cluster: async () => {
-        const observed = await distribution.status(timeouts.signal(4_000));
-        const autopilot = autopilotStatus(modules.controlPlane.autopilot, clock.now());
-        return clusterStatus(view, protocol.status.clusterId, observed, autopilot);
-      },
+      cluster: () => modules.monitoring.complete(cluster()),
       members: async () => memberList(view),
       ringKeys: async () => ringKeyReport(view, protocol.status),
       rotateRingKey: async () => {

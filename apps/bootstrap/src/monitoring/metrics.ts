@@ -1,4 +1,4 @@
-import { findCondition, type JupyterHubStatus } from "@cluster-os/api";
+import { findCondition, type JupyterHubStatus, type ServiceStates } from "@cluster-os/api";
 import type { PeerState } from "@cluster-os/mesh";
 
 /** WireGuard discards a session at this age. */
@@ -22,6 +22,14 @@ export function hubMetrics(hub: JupyterHubStatus | undefined): string {
     gauge("cluster_os_hub_ready", "Whether JupyterHub responds.", Number(isReady)) +
     gauge("cluster_os_hub_servers", "Notebook servers that are running or starting.", hub.servers ?? 0)
   );
+}
+
+export function serviceMetrics(services: ServiceStates): string {
+  const samples = Object.entries(services).map(([service, one]) => ({
+    labels: { service },
+    value: Number(one?.state === "not-responding"),
+  }));
+  return labeledGauge("cluster_os_service_unresponsive", "Whether a service fails a test request.", samples);
 }
 
 export function alertingMetrics(problems: readonly string[]): string {

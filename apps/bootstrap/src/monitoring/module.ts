@@ -1,10 +1,22 @@
+import type { ClusterStatus } from "@cluster-os/api";
 import { distinct } from "@cluster-os/reconcile";
 import type { BackupModule } from "../backup/module.ts";
 import type { MeshModule } from "../mesh/module.ts";
 import type { Module, ModuleContext } from "../module.ts";
+import { PeerApiError } from "../peer-api/protocol.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
+import {
+  CLUSTER_REPORT_TOPIC,
+  completeStatus,
+  fetchClusterReport,
+  serverReport,
+  type ClusterReport,
+} from "./cluster-report.ts";
 import { DiskWatch } from "./disk-health.ts";
 import { Monitoring } from "./monitoring.ts";
+import { NodeWatch } from "./nodes/node-watch.ts";
+import { encodeReport } from "./peer-reports.ts";
+import { SLURM_PROBE_TOPIC, slurmProbeHandler } from "./service-probes.ts";
 
 /** Alerts and the servers' overview have no events. Not scaled, because an overview expires after a fixed time. */
 const OVERVIEW_MS = 30_000;
@@ -16,14 +28,21 @@ interface Dependencies {
   readonly backup: BackupModule;
 }
 
+export interface MonitoringModule extends Module {
+  /** Adds what the servers know about the nodes and the services to this node's view of the cluster. */
+  readonly complete: (own: Promise<ClusterStatus>) => Promise<ClusterStatus>;
+}
+
 /** Runs the exporters, Prometheus and Alertmanager, and writes the overview for `cluster-os status`. */
 export function monitoringModule(
   context: ModuleContext,
   { mesh, controlPlane, backup }: Dependencies,
-): Module {
-  const { view, description, clusterSettings } = context;
+): MonitoringModule {
+  const { self, view, description, clusterSettings, timeouts } = context;
+  const nodes = new NodeWatch(context, controlPlane);
   const monitoring = new Monitoring({
     daemon: context,
+    nodes,
     controlPlane,
     view,
     describeBackups: backup.describe,
@@ -31,12 +50,33 @@ export function monitoringModule(
     isMeshUp: () => mesh.mtu() !== undefined,
   });
   const routes = { testAlerts: (signal: AbortSignal) => monitoring.testAlerts(signal) };
-  if (!context.hasMonitoring) return { routes };
+  if (!context.hasMonitoring) return { routes, complete: (own) => own };
+  const report = (): ClusterReport => serverReport(nodes, monitoring.observation);
   const disks = new DiskWatch();
   const settings = (): unknown => [clusterSettings.current.monitoring, clusterSettings.current.alerts];
   return {
     routes,
+    complete: async (own) => {
+      const [status, known] = await Promise.all([
+        own,
+        view.isServer(self) ? report() : fetchClusterReport(context),
+      ]);
+      return completeStatus(status, view, known);
+    },
+    peerHandlers: {
+      [SLURM_PROBE_TOPIC]: slurmProbeHandler(view, timeouts),
+      [CLUSTER_REPORT_TOPIC]: async () => {
+        if (!view.isServer(self)) throw new PeerApiError(409, "this node is not a server");
+        return encodeReport(report());
+      },
+    },
     loops: [
+      {
+        name: "node-reports",
+        everyMs: OVERVIEW_MS,
+        triggers: [distinct(context.viewChanged, () => view.isServer(self))],
+        round: (signal) => nodes.round(signal),
+      },
       {
         name: "monitoring",
         everyMs: OVERVIEW_MS,
@@ -49,6 +89,9 @@ export function monitoringModule(
         round: async (signal) => (monitoring.isOn ? disks.round(signal) : 2 * OVERVIEW_MS),
       },
     ],
-    close: async () => monitoring[Symbol.dispose](),
+    close: async () => {
+      monitoring[Symbol.dispose]();
+      nodes[Symbol.dispose]();
+    },
   };
 }

@@ -12,17 +12,21 @@ import {
 } from "@cluster-os/api";
 import { nodeName } from "@cluster-os/identity";
 import { waitFor, writeFileAtomic } from "@cluster-os/std/drivers";
-import type { DaemonOptions } from "../daemon-options.ts";
 import { MESH_INTERFACE } from "../mesh/interface.ts";
+import type { ModuleContext } from "../module.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
 import { CLUSTER_CONFIGURATIONS } from "../server/kube.ts";
 import type { View } from "../view.ts";
 import { Alerting, type MonitoringServer } from "./alerts/alerting.ts";
+import { bootAgeMs } from "./boot-age.ts";
 import { getText, serve, type Routes } from "./http.ts";
-import { alertingMetrics, hubMetrics, meshMetrics } from "./metrics.ts";
-import { describeAlerts, describeServices, type Services } from "./overview.ts";
+import { alertingMetrics, hubMetrics, meshMetrics, serviceMetrics } from "./metrics.ts";
+import type { NodeWatch } from "./nodes/node-watch.ts";
+import { describeAlerts, describeServices } from "./overview.ts";
 import { readPodTargets } from "./read-cluster.ts";
+import { liveProbes, ServiceProbes } from "./service-probes.ts";
+import { judgeServices, type ServiceObservation } from "./service-problems.ts";
 import { ServiceWatch } from "./service-watch.ts";
 import { nodeTargets, type TargetGroup } from "./targets.ts";
 import { applyNodeExporter, isInstalled, PROMETHEUS, reservePorts } from "./units.ts";
@@ -32,11 +36,16 @@ const ETCD_METRICS = "http://127.0.0.1:2381/metrics";
 const TIMEOUT_MS = 10_000;
 /** After a start, Kubernetes has the CPU to itself for at most this long. */
 const HEAD_START_MS = 120_000;
+/** An older observation of the services counts as unknown, so that a stuck pass cannot hide an outage for two minutes. */
+const OBSERVATION_LIFE_MS = 100_000;
+/** The period while a service has a problem, so that its end shows soon. */
+const BUSY_MS = 10_000;
 /** Any pod can request the targets, and must not load the API that way. */
 const TARGETS_LIFE_MS = 10_000;
 
 export interface MonitoringOptions {
-  readonly daemon: DaemonOptions;
+  readonly daemon: ModuleContext;
+  readonly nodes: NodeWatch;
   readonly controlPlane: Pick<ControlPlane, "kube">;
   readonly view: View;
   readonly describeBackups: () => string;
@@ -48,10 +57,11 @@ export interface MonitoringOptions {
 export class Monitoring implements Disposable {
   readonly #options: MonitoringOptions;
   readonly #serviceWatch: ServiceWatch;
+  readonly #probes: ServiceProbes;
   readonly #startedAt: number;
   readonly #alerting: Alerting;
   #server: Server | undefined;
-  #services: Services = {};
+  #observation: (ServiceObservation & { readonly at: number }) | undefined;
   #overview: ClusterOverview | undefined;
   #pods: readonly TargetGroup[] = [];
   #podsReadAt = -Infinity;
@@ -59,7 +69,9 @@ export class Monitoring implements Disposable {
 
   constructor(options: MonitoringOptions) {
     this.#options = options;
-    this.#serviceWatch = new ServiceWatch(options.daemon);
+    const { daemon } = options;
+    this.#serviceWatch = new ServiceWatch(daemon, () => daemon.clock.wallTime() - bootAgeMs());
+    this.#probes = new ServiceProbes(liveProbes(daemon));
     this.#startedAt = options.daemon.clock.now();
     this.#alerting = new Alerting(options.daemon.timeouts);
   }
@@ -67,6 +79,12 @@ export class Monitoring implements Disposable {
   /** Whether the servers run Prometheus, as far as this node knows. */
   get isOn(): boolean {
     return this.#overview?.alerts !== undefined;
+  }
+
+  /** This server's last observation of the services. Undefined before the first one, and when it is too old. */
+  get observation(): ServiceObservation | undefined {
+    const ageMs = this.#options.daemon.clock.now() - (this.#observation?.at ?? -Infinity);
+    return ageMs < OBSERVATION_LIFE_MS ? this.#observation : undefined;
   }
 
   async round(signal: AbortSignal): Promise<number | void> {
@@ -86,6 +104,11 @@ export class Monitoring implements Disposable {
     await this.#alerting.apply(this.#monitoringServer(), signal);
     const receivers = this.#overview?.receivers;
     if (receivers) await reservePorts(receivers.length > 0, signal);
+    const { services, problems } = judgeServices(this.observation);
+    const isBusy =
+      Object.values(services).some((service) => service?.state !== "ready") ||
+      problems.some(({ kind }) => kind === "api-down");
+    if (this.#isServer && isBusy) return BUSY_MS;
   }
 
   async testAlerts(signal: AbortSignal): Promise<AlertTestReport> {
@@ -149,7 +172,11 @@ export class Monitoring implements Disposable {
       ],
       ["/metrics/etcd", () => getText(ETCD_METRICS, this.#limited())],
       ["/metrics/alerting", async () => alertingMetrics(this.#alerting.problems)],
-      ["/metrics/hub", async () => hubMetrics(this.#services.hub)],
+      ["/metrics/hub", async () => hubMetrics(this.observation?.services.hub)],
+      [
+        "/metrics/cluster",
+        async () => this.#options.nodes.metrics() + serviceMetrics(judgeServices(this.observation).services),
+      ],
     ]);
   }
 
@@ -164,10 +191,10 @@ export class Monitoring implements Disposable {
       this.#pods = await readPodTargets(kube, this.#limited()).catch(() => this.#pods);
     }
     const addresses = new Map(view.nodeAddresses().map((node) => [node.nodeName, node.address]));
-    const nodes = view.roster().flatMap(({ nodeId, hasLeft }) => {
+    const nodes = this.#options.nodes.expected().flatMap(({ nodeId }) => {
       const name = nodeName(nodeId);
       const address = addresses.get(name);
-      return hasLeft || address === undefined ? [] : { name, address, isServer: view.isServer(nodeId) };
+      return address === undefined ? [] : { name, address, isServer: view.isServer(nodeId) };
     });
     return [...nodeTargets(nodes), ...this.#pods];
   }
@@ -178,11 +205,14 @@ export class Monitoring implements Disposable {
     const failed = this.#options.view
       .members()
       .flatMap(({ member }) => (member.status === "failed" ? nodeName(member.nodeId) : []));
-    this.#services = await this.#serviceWatch.read(kube, failed, this.#limited(signal));
+    const reported = await this.#serviceWatch.read(kube, failed, this.#limited(signal));
+    const services = await this.#probes.confirm(reported, signal);
+    const { silentOperators } = this.#serviceWatch;
+    this.#observation = { services, silentOperators, at: daemon.clock.now() };
     const alerts = prometheus === undefined ? undefined : await this.#alerts(prometheus, signal);
     const receivers = enabledReceivers(daemon.clusterSettings.current.alerts);
-    const backups = this.#services.storage && this.#options.describeBackups();
-    return { at: daemon.clock.wallTime(), ...describeServices(this.#services), backups, alerts, receivers };
+    const backups = services.storage && this.#options.describeBackups();
+    return { at: daemon.clock.wallTime(), ...describeServices(services), backups, alerts, receivers };
   }
 
   async #alerts(address: string, signal: AbortSignal): Promise<string[] | undefined> {

@@ -17,6 +17,11 @@ export interface Services {
   readonly hub?: JupyterHubStatus | undefined;
 }
 
+/** Reasons of the condition Ready for a service that the cluster is not meant to run. */
+export const ABSENT_REASONS: readonly string[] = ["Disabled", "NotInstalled"];
+/** The reason of the condition Ready after a server's test request has failed. */
+export const NOT_RESPONDING = "NotResponding";
+
 const MAX_ALERTS = 20;
 const Texts = z.record(z.string(), z.string());
 const Alerts = z.object({

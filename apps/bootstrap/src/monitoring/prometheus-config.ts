@@ -26,6 +26,8 @@ export function prometheusConfig({ name, discovery, ruleFiles, alertmanagers }: 
         http_sd_configs: [{ url: `http://${discovery}/targets`, refresh_interval: "30s" }],
       },
       { ...local("alerting", discovery), metrics_path: "/metrics/alerting" },
+      // Its `instance` is the node that a sample describes.
+      { ...local("cluster", discovery), metrics_path: "/metrics/cluster", honor_labels: true },
       ...(alertmanagers ? [{ ...local("alertmanager", alertmanagers.own), ...tls }] : []),
     ],
     alerting: alertmanagers && {

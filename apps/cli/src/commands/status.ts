@@ -1,15 +1,20 @@
-import type { ClusterStatus } from "@cluster-os/api";
+import type { ClusterProblem, ClusterStatus } from "@cluster-os/api";
+import { supportWarnings } from "@cluster-os/api/end-of-support";
 import { CommandError } from "@cluster-os/std";
 import { pickBestInformed } from "../cluster/best-informed.ts";
 import type { Context } from "../cluster/context.ts";
-import { describeSupport } from "../cluster/end-of-support.ts";
-import { describeOverview } from "../cluster/overview.ts";
+import { describeSupport, readRunningVersions } from "../cluster/end-of-support.ts";
+import type { Host } from "../cluster/hosts.ts";
+import { pickServer } from "../cluster/kubectl.ts";
+import { describeOverview, readOverview } from "../cluster/overview.ts";
 import { findSite, observe, type Site } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
 import { describeEnvironments } from "./status/environments.ts";
 import { describeJupyter } from "./status/jupyter.ts";
+import { readStuckPods } from "./status/pods.ts";
+import { collectFindings, doubtOf, type NamedObservation } from "./status/problems.ts";
 import { describeStorage } from "./status/storage.ts";
-import { renderStatus, type NamedObservation } from "./status/views.ts";
+import { renderStatus } from "./status/views.ts";
 import { describeRelease } from "./upgrade-release.ts";
 
 export const status: Command = command({
@@ -17,6 +22,7 @@ export const status: Command = command({
   details: [
     "On a node, it queries that node. On a lab host, it queries all machines.",
     "Root also sees JupyterHub's address, the fingerprint of the cluster's CA and, if there is one, the setup code.",
+    "In JSON, `problems` is empty only if the cluster is known to work.",
     "For storage as JSON, use `kubectl get sharedfilesystem -o json`.",
   ],
   flags: OUTPUT,
@@ -24,29 +30,44 @@ export const status: Command = command({
     const site = await findSite(context);
     const seen = await observeWithNames(site);
     const cluster = await readCluster(site, seen);
-    if (flags.output === "json") {
-      if (cluster === undefined) throw noResponseError(seen, context);
-      context.stdout.write(`${JSON.stringify(cluster, undefined, 2)}\n`);
+    const isJson = flags.output === "json";
+    if (cluster === undefined && (isJson || site.kind === "node")) throw noResponseError(seen, context);
+    const host = pickBestInformed(site.hosts, seen);
+    const nowMs = context.clock.wallTime();
+    const others = await readStuckPods(pickServer(site.hosts, seen), nowMs);
+    const findings = collectFindings(seen, cluster, { program: context.program, others });
+    if (isJson) {
+      const notices = [...findings.notices, ...(await readOtherNotices(host, nowMs))];
+      context.stdout.write(`${JSON.stringify({ ...cluster, ...findings, notices }, undefined, 2)}\n`);
       return;
     }
-    if (site.kind === "node" && cluster === undefined) throw noResponseError(seen, context);
-    context.stdout.write(
-      renderStatus(seen, cluster, { nowMs: context.clock.wallTime(), program: context.program }),
-    );
-    const release = await describeRelease(pickBestInformed(site.hosts, seen), context.clock.wallTime());
-    if (release !== "") context.stdout.write(`\n${release}`);
-    const storage = await describeStorage(site.hosts, seen, { cluster, nowMs: context.clock.wallTime() });
-    if (storage !== "") context.stdout.write(`\n${storage}`);
-    const environments = await describeEnvironments(pickBestInformed(site.hosts, seen));
-    if (environments !== "") context.stdout.write(`\n${environments}`);
-    const jupyter = await describeJupyter(pickBestInformed(site.hosts, seen), context.clock.wallTime());
-    if (jupyter !== "") context.stdout.write(`\n${jupyter}`);
-    const overview = await describeOverview(pickBestInformed(site.hosts, seen), context.clock.wallTime());
-    if (overview !== "") context.stdout.write(`\n${overview}`);
-    const support = await describeSupport(pickBestInformed(site.hosts, seen), context.clock.wallTime());
-    if (support !== "") context.stdout.write(`\n${support}`);
+    context.stdout.write(renderStatus(seen, cluster, { nowMs, findings }));
+    const sections: readonly ((now: number) => Promise<string>)[] = [
+      (now) => describeRelease(host, now),
+      (now) => describeStorage(site.hosts, seen, { cluster, nowMs: now }),
+      () => describeEnvironments(host, cluster),
+      (now) => describeJupyter(host, now, doubtOf(cluster, "hub")),
+      (now) => describeOverview(host, now),
+      (now) => describeSupport(host, now),
+    ];
+    for (const section of sections) {
+      const text = await section(context.clock.wallTime());
+      if (text !== "") context.stdout.write(`\n${text}`);
+    }
   },
 });
+
+/** The notices that have sections of their own in the text. */
+async function readOtherNotices(host: Host | undefined, nowMs: number): Promise<readonly ClusterProblem[]> {
+  const [overview, versions] = await Promise.all([
+    readOverview(host, nowMs),
+    host && readRunningVersions(host),
+  ]);
+  return [
+    ...(overview?.alerts ?? []).map((message) => ({ kind: "alert", message })),
+    ...supportWarnings(versions ?? {}, nowMs).map(({ message }) => ({ kind: "end-of-support", message })),
+  ];
+}
 
 async function observeWithNames(site: Site): Promise<readonly NamedObservation[]> {
   const observations = await observe(site.hosts);

@@ -33,6 +33,7 @@ const CLUSTER_COMMANDS: CommandTable = {
     env: async () => (await import("./env.ts")).env,
   },
   "Maintain the cluster": {
+    describe: async () => (await import("./describe.ts")).describe,
     drain: async () => (await import("./drain.ts")).drain,
     uncordon: async () => (await import("./drain.ts")).uncordon,
     shutdown: async () => (await import("./shutdown.ts")).shutdown,

@@ -168,6 +168,11 @@ export const CATALOGUE = {
       "the kernel supports WireGuard now, but the mesh keeps the slower userspace implementation until the next boot",
     remedy: "reboot the node when convenient",
   },
+  "cannot-join": {
+    severity: "error",
+    means: "the node is admitted but cannot join Kubernetes, so it runs no work",
+    remedy: "correct the error on that node; it then joins automatically",
+  },
   "member-failed": {
     severity: "warning",
     means: "no node can reach some members of the cluster",

@@ -8,7 +8,7 @@ import { checkEnvironments } from "./checks/environments.ts";
 import { checkJupyter } from "./checks/jupyter.ts";
 import { checkKernel, checkResources } from "./checks/host.ts";
 import { checkDiscovery, checkLinks, checkMembers, checkMesh, checkPaths } from "./checks/network.ts";
-import { checkProblems } from "./checks/problems.ts";
+import { checkJoins, checkProblems } from "./checks/problems.ts";
 import { checkSlurmHealth } from "./checks/slurm-health.ts";
 import { checkStorage } from "./checks/storage.ts";
 import { checkUnits } from "./checks/units.ts";
@@ -29,6 +29,7 @@ const CHECKS: readonly ((facts: HostFacts, others: readonly HostFacts[]) => read
   checkMesh,
   checkPaths,
   checkMembers,
+  checkJoins,
   checkCertificates,
   checkKubernetes,
   checkStorage,

@@ -16,16 +16,21 @@ import { readOverview } from "../../cluster/overview.ts";
 export const OPEN_PORT = 8443;
 const FIRST_START_MS = 300_000;
 
-/** Empty if the package is not installed. */
-export async function describeJupyter(host: Host | undefined, nowMs: number): Promise<string> {
+/** Empty if the package is not installed. `doubt` replaces the state that the operator has reported. */
+export async function describeJupyter(
+  host: Host | undefined,
+  nowMs: number,
+  doubt?: string,
+): Promise<string> {
   if (host === undefined || !(await hasJupyter(host))) return "";
   const [shown, hub] = await Promise.all([readConsole(host), readJupyterHub(host)]);
-  return summarize(shown, hub, hub ? stateOf(hub) : (await readOverview(host, nowMs))?.hub);
+  return summarize(shown, hub, hub ? stateOf(hub, doubt) : (await readOverview(host, nowMs))?.hub);
 }
 
-function stateOf({ status }: JupyterHubObject): string {
+function stateOf({ status }: JupyterHubObject, doubt: string | undefined): string {
   const ready = findCondition(status?.conditions, "Ready");
   if (ready?.status === "Unknown") return describeUnknown(ready);
+  if (doubt !== undefined) return doubt;
   return ready?.status === "True" ? "ready" : `not ready (${ready?.message || "starting"})`;
 }
 

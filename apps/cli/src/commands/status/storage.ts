@@ -16,6 +16,7 @@ import {
   type LocalEvidence,
 } from "../../cluster/storage/current.ts";
 import { hasStorage, readFilesystem, readReport } from "../../cluster/storage/read.ts";
+import { doubtOf } from "./problems.ts";
 
 /** Empty if the package is not installed. */
 export async function describeStorage(
@@ -28,7 +29,11 @@ export async function describeStorage(
   const status = observations.find(({ machine }) => machine === source.name)?.status;
   const [summary, ...mounts] = await Promise.all([
     readFilesystem(source, status?.role).then(
-      (filesystem) => summarize(currentFilesystem(filesystem, { ...evidence, status })),
+      (filesystem) =>
+        summarize(
+          currentFilesystem(filesystem, { ...evidence, status }),
+          doubtOf(evidence.cluster, "storage"),
+        ),
       async () => [`Storage: ${await withoutApi(source, evidence.nowMs)}`],
     ),
     ...hosts.map(async (host) => mountProblem(host.name, await readReport(host))),
@@ -47,13 +52,17 @@ async function withoutApi(host: Host, nowMs: number): Promise<string> {
   return "its state is unknown, because the Kubernetes API is down or this command is not run as root";
 }
 
-function summarize(filesystem: SharedFilesystemObject | undefined): readonly string[] {
+function summarize(
+  filesystem: SharedFilesystemObject | undefined,
+  doubt: string | undefined,
+): readonly string[] {
   const { conditions, used, capacity, replicas, nodes = [] } = filesystem?.status ?? {};
   const ready = findCondition(conditions, "Ready");
   if (ready === undefined) return ["Storage: not set up yet"];
   if (ready.status === "Unknown") return [`Storage: ${describeUnknown(ready)}`];
   // The figures are from before the outage.
   if (["NoQuorum", "Recovering"].includes(ready.reason)) return [`Storage: not available (${ready.message})`];
+  if (doubt !== undefined && ready.reason !== "Disabled") return [`Storage: ${doubt}`];
   const healthy = findCondition(conditions, "Healthy");
   const restarts = findCondition(conditions, "DaemonsCurrent");
   const space = findCondition(conditions, "NearFull");

@@ -1,33 +1,37 @@
-import type { AutopilotStatus, ClusterStatus, MemberList, MeshStatus } from "@cluster-os/api";
+import {
+  describePc,
+  plainLine,
+  type AutopilotStatus,
+  type ClusterProblem,
+  type ClusterStatus,
+  type MemberList,
+  type MeshStatus,
+} from "@cluster-os/api";
 import { quantity } from "@cluster-os/std";
-import type { Observation } from "../../cluster/hosts.ts";
 import { renderTable } from "../../output/table.ts";
-
-/** An observation with the host's last known node name, for when it does not respond. */
-export interface NamedObservation extends Observation {
-  readonly lastName: string | undefined;
-}
+import type { Findings, NamedObservation } from "./problems.ts";
 
 export interface StatusOptions {
   /** Unix milliseconds. */
   readonly nowMs: number;
-  /** How the user invokes this program. */
-  readonly program: string;
+  readonly findings: Findings;
 }
 
 /** Renders `cluster-os status` as text. */
 export function renderStatus(
   seen: readonly NamedObservation[],
   cluster: ClusterStatus | undefined,
-  { nowMs, program }: StatusOptions,
+  { nowMs, findings }: StatusOptions,
 ): string {
   const observer = seen.find(({ status }) => status?.mesh !== undefined)?.status;
   const sections = [
     renderHead(seen, cluster),
     renderHosts(seen, cluster),
+    renderPcs(cluster),
     renderAutopilot(cluster?.controlPlane.autopilot),
     observer?.mesh === undefined ? "" : renderMesh(observer.name, observer.mesh, nowMs),
-    renderFindings(seen, cluster, program),
+    renderList("Problems", findings.problems),
+    renderList("Notices", findings.notices),
   ];
   return sections.filter((section) => section !== "").join("\n");
 }
@@ -106,7 +110,7 @@ function renderHosts(seen: readonly NamedObservation[], cluster: ClusterStatus |
       node?.roles.join(",") ?? one?.status?.roles.join(",") ?? "",
       node?.address ?? "",
       one !== undefined && !one.isRunning ? "off" : (node?.status ?? ""),
-      one?.status?.kubernetes.state ?? "",
+      one?.status?.kubernetes.state ?? plainLine(node?.kubernetes ?? ""),
       one?.status?.lifecycle ?? "",
     ];
   };
@@ -118,61 +122,20 @@ function renderHosts(seen: readonly NamedObservation[], cluster: ClusterStatus |
   return renderTable(["MACHINE", "NODE", "INDEX", "ROLES", "ADDRESS", "STATUS", "KUBERNETES", "STAGE"], rows);
 }
 
-/** Lists the problems, one sentence each. */
-function renderFindings(
-  seen: readonly NamedObservation[],
-  cluster: ClusterStatus | undefined,
-  program: string,
-): string {
-  const left = new Set(cluster?.nodes.flatMap(({ name, status }) => (status === "left" ? [name] : [])));
-  const isOut = ({ lastName }: NamedObservation): boolean => lastName !== undefined && left.has(lastName);
-  const findings = [
-    ...seen.flatMap((one) =>
-      isOut(one) ? describeDeparture(one, program) : describeHostProblems(one, program),
-    ),
-    ...(cluster === undefined ? [] : describeFailedNodes(seen, cluster)),
-    ...(cluster === undefined ? [] : describeQuorum(cluster)),
-  ];
-  return findings.length === 0 ? "" : `Problems:\n${findings.map((finding) => `  ${finding}\n`).join("")}`;
+/** Empty if nothing is known about any PC. */
+function renderPcs(cluster: ClusterStatus | undefined): string {
+  const rows = (cluster?.nodes ?? [])
+    .filter((node) => describePc(node) !== "")
+    .map(({ name, description = "", product: { serial = "", ...product } = {} }) =>
+      [name, describePc({ product }), serial, description].map((text) => plainLine(text)),
+    );
+  return rows.length === 0 ? "" : renderTable(["NODE", "PC", "SERIAL", "DESCRIPTION"], rows);
 }
 
-function describeHostProblems(
-  { machine, isRunning, status, statusError, lastName }: NamedObservation,
-  program: string,
-): readonly string[] {
-  const called = lastName === undefined ? machine : `${machine} (${lastName})`;
-  if (!isRunning) return [`${called} is off; start it: ${program} start ${machine}`];
-  if (status === undefined) return [`${called} is not responding: ${statusError ?? "no reason given"}`];
-  return status.problems.map(({ message }) => `${machine} (${status.name}): ${message}`);
-}
-
-/** Describes a node that has left on purpose. */
-function describeDeparture({ machine, lastName }: NamedObservation, program: string): readonly string[] {
-  return [`${machine} (${lastName}) has left the cluster; bring it back: ${program} join ${machine}`];
-}
-
-function describeFailedNodes(seen: readonly NamedObservation[], { nodes }: ClusterStatus): readonly string[] {
-  const off = new Set(seen.filter(({ isRunning }) => !isRunning).map(({ lastName }) => lastName));
-  return nodes
-    .filter(({ status }) => status !== "healthy" && status !== "left")
-    .map(({ name, status }) => {
-      const known = off.has(name) ? ", because it is off" : "";
-      return `the others see ${name} as ${status}${known}`;
-    });
-}
-
-function describeQuorum({ controlPlane: { voters } }: ClusterStatus): readonly string[] {
-  const healthy = voters.filter((voter) => voter.healthy).length;
-  if (voters.length === 0 || healthy === voters.length) return [];
-  const majority = Math.floor(voters.length / 2) + 1;
-  const spare = healthy - majority;
-  if (spare < 0) {
-    return [
-      `only ${healthy} of ${voters.length} voters are healthy and ${quantity(majority, "is", "are")} needed: etcd has no quorum, and the API rejects writes`,
-    ];
-  }
-  const more = spare === 0 ? "one more failure would stop the API" : `it tolerates ${spare} more`;
-  return [`${healthy} of ${voters.length} voters are healthy: etcd has quorum; ${more}`];
+function renderList(title: string, findings: readonly ClusterProblem[]): string {
+  return findings.length === 0
+    ? ""
+    : `${title}:\n${findings.map(({ message }) => `  ${message}\n`).join("")}`;
 }
 
 /** Formats a duration in a single unit. */

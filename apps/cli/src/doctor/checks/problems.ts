@@ -1,3 +1,4 @@
+import { describePc, plainLine } from "@cluster-os/api";
 import { finding, type Finding, type FindingKind } from "../catalogue.ts";
 import type { HostFacts } from "../facts.ts";
 
@@ -11,6 +12,7 @@ const KINDS: Readonly<Record<string, FindingKind>> = {
   "firewall-failed": "firewall-failed",
   "state-unwritable": "state-unwritable",
   "incompatible-version": "incompatible-version",
+  "cannot-join": "cannot-join",
   "etcd-full": "etcd-full",
   "path-too-narrow": "path-too-narrow",
   "address-plan-overlap": "address-plan-overlap",
@@ -31,4 +33,15 @@ export function checkProblems(facts: HostFacts): readonly Finding[] {
     const isMild = isNeighbour || kind === "path-too-narrow";
     return [finding(KINDS[kind] ?? "other", message, isMild ? { severity: "warning" } : {})];
   });
+}
+
+/** On a server, reports the other nodes that cannot join. */
+export function checkJoins({ status, cluster }: HostFacts): readonly Finding[] {
+  if (status?.role !== "server") return [];
+  return (cluster?.problems ?? [])
+    .filter(({ kind, node }) => ["cannot-join", "kubernetes-version"].includes(kind) && node !== status.name)
+    .map(({ node, message }) => {
+      const pc = describePc(cluster?.nodes.find(({ name }) => name === node) ?? {});
+      return finding("cannot-join", plainLine(`${node}${pc && ` [${pc}]`}: ${message}`, 2000));
+    });
 }
