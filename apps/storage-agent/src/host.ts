@@ -57,6 +57,8 @@ export interface Probe {
    * Resolves to undefined at the end of the file, after about a day.
    */
   holdOpen(path: string): Promise<number | undefined>;
+  /** The first bytes of a file, which must not be a link. Empty if there is no such file. */
+  readStart(path: string): Promise<string>;
   /** Lists all entries, or those among `names`. `attributes` are the names of numeric extended attributes. */
   list(
     path: string,

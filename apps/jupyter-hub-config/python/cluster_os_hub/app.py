@@ -13,15 +13,17 @@ from urllib.parse import urlsplit
 
 from jupyterhub.app import JupyterHub
 from jupyterhub.dbutil import upgrade_if_needed
+from sqlalchemy.pool import StaticPool
 from traitlets.config import Config
 
 from .accounts import Accounts
 from .authenticator import PasswordAuthenticator
 from .cluster import Cluster
 from .config import Oidc, Runtime, read_config
-from .database import open_database
+from .database import keep_journal_open, open_database
 from .job_api import JobReportHandler
 from .lock import hold_lock
+from .own_pod import is_current_pod
 from .progress_api import PROGRESS_ROUTES, ProgressHandler
 from .sessions import ADMINISTRATORS, REFRESH_SECONDS, adopt_sessions
 from .spawner import START_SECONDS, ClusterSpawner
@@ -37,8 +39,12 @@ class Hub(JupyterHub):
     def init_db(self) -> None:
         # The migration runs in another process, so it comes before the exclusive lock.
         upgrade_if_needed(self.db_url, log=self.log)
-        self.db_kwargs = {"creator": partial(open_database, Path(self.db_url.removeprefix("sqlite:///")))}
+        connection = open_database(Path(self.db_url.removeprefix("sqlite:///")))
+        # A connection that was opened after an eviction could write beside the next hub.
+        self.db_kwargs = {"creator": lambda: connection, "poolclass": StaticPool}
         super().init_db()
+        # Only now, because a new database gets its schema version through another connection.
+        keep_journal_open(connection)
 
     def init_handlers(self) -> None:
         super().init_handlers()
@@ -159,7 +165,7 @@ def run(runtime: Runtime) -> None:
     cluster = Cluster(config, runtime, Accounts(config.accounts_url, runtime.token_file))
     settings = hub_settings(cluster, os.environ)
     wait_for_proxy(runtime.proxy_api_url)
-    hold_lock(runtime.state_directory / "hub.lock")
+    hold_lock(runtime.state_directory / "hub.lock", partial(is_current_pod, runtime.namespace), TIMEOUT_SCALE)
     os.chdir(runtime.state_directory)
     Hub.instance(config=settings)
     Hub.launch_instance([])

@@ -13,6 +13,7 @@ import { prepareNode, writeConfiguration } from "./configuration.ts";
 import { unitOf } from "./daemon.ts";
 import { discardMarked } from "./discard.ts";
 import { disksDirectory } from "./disk-store.ts";
+import { Evictions } from "./evictions.ts";
 import { Leader } from "./leader.ts";
 import { Monitor } from "./monitor.ts";
 import { IDLE_MS, type CephNode } from "./node.ts";
@@ -105,6 +106,8 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
   };
 
   const snapshots = new Snapshots(node, () => (isMounted() ? leader.report() : undefined));
+  const evictions = new Evictions(node, options.mountPoint);
+  const mayEvict = (): boolean => isMounted() && monitor.state() === "InQuorum";
   const upgrade = new Upgrade(node);
   const takeover: TakeoverActions = {
     stopMonitor: () => monitor.stop(),
@@ -152,6 +155,11 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
       },
       { name: "snapshots", triggers: [when(() => snapshots.inputs())], round: () => snapshots.reconcile() },
       { name: "leader", triggers: [desiredChanged, when(isLeading)], round: () => leader.reconcile() },
+      {
+        name: "evictions",
+        triggers: [when(mayEvict)],
+        round: async () => (mayEvict() ? evictions.reconcile() : RESYNC_MS),
+      },
       {
         name: "mount",
         triggers: [desiredChanged, host.probe.mountsChanged(options.mountPoint)],

@@ -42,6 +42,10 @@ export class ProbeProcess implements Probe, Disposable {
     return z.int().nullable().parse(workedAt) ?? undefined;
   }
 
+  async readStart(path: string): Promise<string> {
+    return z.string().parse(await this.#call("read_start", path));
+  }
+
   async list(
     path: string,
     attributes: readonly string[],

@@ -30,6 +30,8 @@ export class TestNode implements Disposable {
   /** Every call of the probe, as a line. `onRun` sees these too. */
   readonly probed: string[] = [];
   holdOpen: () => Promise<number | undefined> = () => new Promise(() => {});
+  /** The files on shared storage, by path. */
+  readonly files = new Map<string, string>();
   dpkgStamp = "";
   isUpgrading = false;
   /** The processes whose binary has been replaced. */
@@ -60,6 +62,7 @@ export class TestNode implements Disposable {
           this.probed.push(`hold ${path}`);
           return this.holdOpen();
         },
+        readStart: async (path) => this.files.get(path) ?? "",
         list: async () => [],
         hasFiles: async () => false,
         mountsChanged: () => this.mounts.trigger,

@@ -26,6 +26,15 @@ describe("the probe", () => {
     expect(lastPid()).to.equal(before);
   });
 
+  it("reads the start of a file, but follows no link and waits for no pipe", async () => {
+    using probe = new ProbeProcess(PROGRAM);
+    const at = (name: string): string => `${world.filesystem}/${name}`;
+    execaSync("sh", ["-ec", "seq 1000 >file; ln -s file link; mkfifo pipe"], { cwd: world.filesystem });
+    expect(await probe.readStart(at("file"))).to.have.length(64);
+    expect([await probe.readStart(at("missing")), await probe.readStart(at("pipe"))]).to.deep.equal(["", ""]);
+    expect(await failureOf(probe.readStart(at("link")))).to.include("symbolic links");
+  });
+
   it("responds while a call hangs on a FUSE mount, and reports when that mount is disconnected", async function () {
     if (!existsSync("/dev/fuse")) this.skip();
     using probe = new ProbeProcess(PROGRAM);

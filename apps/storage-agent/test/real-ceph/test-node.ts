@@ -122,6 +122,7 @@ export class TestNode {
       probe: {
         stat: async (path) => void (await runProgram("stat", ["--cached=never", path])),
         holdOpen: never,
+        readStart: never,
         list: never,
         hasFiles: never,
         mountsChanged: () => new Notifier().trigger,

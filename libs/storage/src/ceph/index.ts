@@ -1,6 +1,7 @@
 export * from "./capacity.ts";
 export * from "./conf.ts";
 export * from "./entities.ts";
+export * from "./eviction.ts";
 export * from "./health.ts";
 export * from "./laggy.ts";
 export * from "./layout.ts";
