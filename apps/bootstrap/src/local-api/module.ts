@@ -5,6 +5,7 @@ import { readFileIfExists } from "@cluster-os/std/drivers";
 import type { DepartureModule } from "../departure/module.ts";
 import type { FirewallModule } from "../firewall/module.ts";
 import { underlayAddresses } from "../host/inventory.ts";
+import { readBootProblems } from "../host/unclean-boot.ts";
 import type { ImagesModule } from "../images/module.ts";
 import type { KubernetesModule } from "../kubernetes/module.ts";
 import { addressPlanProblems } from "../mesh/address-plan-problems.ts";
@@ -95,6 +96,7 @@ async function nodeStatus(context: ModuleContext, modules: Dependencies): Promis
     pathProblem: mesh.pathProblem(),
     imageProblems: images.problems,
     joinProblems: kubernetes.joinProblems,
+    bootProblems: await readBootProblems(),
     undoneNetwork: undoneNetwork?.toString("utf8").trim(),
     addressPlanProblems: addressPlanProblems({
       plan: view.addressPlan,

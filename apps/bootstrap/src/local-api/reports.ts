@@ -190,6 +190,7 @@ export interface NodeReportInput {
   readonly addressPlanProblems: readonly Problem[];
   readonly imageProblems?: readonly Problem[];
   readonly joinProblems?: readonly Problem[];
+  readonly bootProblems?: readonly Problem[];
   /** The timeout scale. */
   readonly timeouts: Timeouts;
 }
@@ -290,6 +291,7 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
       ...(input.pathProblem === undefined ? [] : [{ kind: "path-too-narrow", message: input.pathProblem }]),
       ...(input.undoneNetwork ? [{ kind: "network-change-undone", message: input.undoneNetwork }] : []),
       ...input.addressPlanProblems,
+      ...(input.bootProblems ?? []),
       ...versionProblems(
         input.version,
         view.members().map(({ member }) => member),
