@@ -47,7 +47,7 @@ describe("shutdown orders", () => {
         powerOff: async (deadlineS) => void state.deadlines.push(deadlineS),
       },
       isServer: () => isServer,
-      nodes: () => nodes.map((one) => one.peer),
+      nodes: (): Peer[] => nodes.map((one) => one.peer),
       changed: () => {},
       timeouts: Timeouts.DEFAULT,
       clock,

@@ -4,6 +4,7 @@ import type { HubUser } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
 import { addHubUser, reachHub } from "../../support/jupyter.ts";
 import { MINUTE_MS, scenario, SLOW_NODES, tearDownLab } from "../../support/scenario.ts";
+import { expectNothingStale } from "../../support/status.ts";
 import { uniqueName } from "../../support/users.ts";
 import { ServerCluster } from "./servers.ts";
 import { Work } from "./work.ts";
@@ -49,6 +50,7 @@ describe("switching the cluster off", function () {
   async function switchOn(): Promise<void> {
     const started = performance.now();
     await Promise.all(cluster.machines.map((machine) => machine.start()));
+    await expectNothingStale(cluster.first.machine);
     await cluster.recover();
     const runCell = async (): Promise<void> => {
       if (!(await user.hasServer())) await user.start("pod");
@@ -67,6 +69,7 @@ describe("switching the cluster off", function () {
     expect(await other.run(["cat", "/run/motd.d/cluster-os-shutdown"])).to.include(
       "The cluster shuts down on",
     );
+    expect(await other.run(["cluster-os", "status"])).to.include("The cluster shuts down on");
     expect(await other.run(["cluster-os", "shutdown", "--cancel"])).to.include("Cancelled the shutdown");
     expect(await server.run(["ls", "/run/motd.d"])).not.to.include("cluster-os-shutdown");
   });

@@ -16,6 +16,7 @@ import type { MonitoringModule } from "../monitoring/module.ts";
 import { NODE_REPORT_TOPIC, nodeReportHandler } from "../monitoring/nodes/report.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
 import type { TimeModule } from "../time/module.ts";
+import { warningOf } from "../shutdown/plan.ts";
 import { renderMetrics } from "./metrics.ts";
 import { autopilotStatus, clusterStatus, memberList, nodeReport } from "./reports.ts";
 import { requireAuthority, ringKeyReport } from "./ring-keys.ts";
@@ -44,7 +45,11 @@ export function statusModule(context: ModuleContext, modules: Dependencies): Sta
   const cluster = async (): Promise<ClusterStatus> => {
     const observed = await distribution.status(timeouts.signal(4_000));
     const autopilot = autopilotStatus(modules.controlPlane.autopilot, clock.now());
-    return clusterStatus(view, protocol.status.clusterId, observed, autopilot);
+    const plan = await context.power?.readPlan();
+    return {
+      ...clusterStatus(view, protocol.status.clusterId, observed, autopilot),
+      ...(plan && { notices: [{ kind: "shutdown-planned", message: warningOf(plan) }] }),
+    };
   };
   return {
     metrics: async () => renderMetrics(await status()),

@@ -69,20 +69,6 @@ export const shutdown: Command = command({
   },
 });
 
-/** storage-unmount runs it. */
-export const lastFlush: Command = command({
-  summary: "report this stopping node's last flush of shared storage to the other nodes",
-  flags: { "--runs-ceph": "also wait until they have written their data" },
-  isHidden: true,
-  async run({ flags }, { localHost, stderr }) {
-    const { unconfirmed } = await (
-      await localHost.api()
-    ).lastFlush({ runsCeph: flags["runs-ceph"] === true });
-    for (const problem of unconfirmed)
-      stderr.write(`Warning: a node has not confirmed its flush: ${problem}\n`);
-  },
-});
-
 /** Its Kubernetes need not be ready. On a node, it is that node, whose bootstrap names the servers if it is not one. */
 async function findAnyServer(context: Context): Promise<Host> {
   const site = await findSite(context);

@@ -6,6 +6,7 @@ import { command, type Command } from "../command-line/command.ts";
 import { addDisk, removeDisk, showDisks } from "./storage/disks.ts";
 import { eraseOld } from "./storage/erase-old.ts";
 import type { StorageHost } from "./storage/host.ts";
+import { lastFlush } from "./storage/last-flush.ts";
 
 const YES = { "--yes": "erase without asking" };
 
@@ -24,6 +25,7 @@ export const storage: Command = command({
       flags: YES,
       run: async ({ flags }, context) => eraseOld(await openHost(context, flags.yes)),
     }),
+    "last-flush": lastFlush,
   },
 });
 

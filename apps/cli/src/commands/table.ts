@@ -37,7 +37,6 @@ const CLUSTER_COMMANDS: CommandTable = {
     drain: async () => (await import("./drain.ts")).drain,
     uncordon: async () => (await import("./drain.ts")).uncordon,
     shutdown: async () => (await import("./shutdown.ts")).shutdown,
-    "last-flush": async () => (await import("./shutdown.ts")).lastFlush,
     storage: async () => (await import("./storage.ts")).storage,
     gpu: async () => (await import("./gpu.ts")).gpu,
     upgrade: async () => (await import("./upgrade.ts")).upgrade,

@@ -25,7 +25,11 @@ export const CLUSTER_NODE_PAGE: ResourcePage = {
           "clusternode-operator",
           "labels, taints, cordon and roles are in effect. With the reason RolesNotApplied, the message shows which role is not, and why",
         ],
-        ["Member", "servers' bootstrap", "the node has not left and is not waiting for approval"],
+        [
+          "Member",
+          "servers' bootstrap",
+          "the node has not left and is not waiting for approval. With the reason Awaited, it has not [returned](../guides/power.md#start-again) since the cluster started",
+        ],
         ["IdentityVerified", "servers' bootstrap", "the node proved that it has the admitted key"],
         [
           "RootKeysExposed",

@@ -37,7 +37,10 @@ export function collectFindings(
   // Before a cluster exists, a node with another join key may be the one that is missing.
   const isNotice = ({ kind }: ClusterProblem): boolean =>
     NOTICES.includes(kind) && cluster?.clusterId !== undefined;
-  return { problems: all.filter((one) => !isNotice(one)), notices: all.filter(isNotice) };
+  return {
+    problems: all.filter((one) => !isNotice(one)),
+    notices: [...(cluster?.notices ?? []), ...all.filter(isNotice)],
+  };
 }
 
 /** Returns the text that replaces an operator's report, if the servers cannot confirm that report. */
