@@ -18,6 +18,7 @@ const failureOf = (work: Promise<unknown>) => work.then(() => "accepted", String
 
 describe("shutdown orders", () => {
   let nowMs: number;
+  let promoted: string | undefined;
   let nodes: ReturnType<typeof node>[];
   const clock = { now: () => nowMs, wallTime: () => nowMs };
   const rounds = async () => {
@@ -46,7 +47,7 @@ describe("shutdown orders", () => {
         warn: async (message) => void state.warnings.push(message),
         powerOff: async (deadlineS) => void state.deadlines.push(deadlineS),
       },
-      isServer: () => isServer,
+      isServer: () => isServer || promoted === name,
       nodes: (): Peer[] => nodes.map((one) => one.peer),
       changed: () => {},
       timeouts: Timeouts.DEFAULT,
@@ -65,6 +66,7 @@ describe("shutdown orders", () => {
 
   beforeEach(() => {
     nowMs = 1_800_000_000_000;
+    promoted = undefined;
     nodes = [node("a", true), node("b", true), node("c", false)];
   });
 
@@ -114,10 +116,12 @@ describe("shutdown orders", () => {
     expect(off()).to.deep.equal(["b", "c", "d"]);
   });
 
-  it("leave a worker on that has missed the cancellation", async () => {
+  it("leave a worker on that has missed the cancellation, even if it is promoted", async () => {
     await nodes[0]!.orders.request({ action: "order", atMs: nowMs + MINUTE_MS });
     nodes[2]!.state.error = new Error("no route");
     await nodes[0]!.orders.request({ action: "cancel" });
+    promoted = "c";
+    nodes[2]!.state.error = undefined;
     for (const minutes of [1, 10]) await advance(minutes * MINUTE_MS);
     expect([off(), nodes[2]!.state.plan]).to.deep.equal([[], undefined]);
   });

@@ -287,4 +287,10 @@ describe("SLURM without a drained node", () => {
         expected,
       );
     });
+
+  it("loses its majority with --anyway, which does not wait", () => {
+    const status = { activeController: { node: FIRST }, replicas: NAMES.map((node) => ({ node })) };
+    const nodes = [first, own, clusterNode(THIRD, { isDrained: true })];
+    expect(planSlurm(NODE, { status } as unknown as SlurmClusterObject, nodes, true)).to.have.keys("outage");
+  });
 });

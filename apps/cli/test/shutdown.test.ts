@@ -74,7 +74,7 @@ describe("cluster-os shutdown", () => {
       "2037-01-01 10:00",
     ])
       expect(() => parseTime(text, now), text).to.throw("--at");
-    for (const text of ["", "5", "59s", "3h", "-5m"])
-      expect(() => parseDeadline(text), text).to.throw("from 1m to 2h");
+    for (const text of ["", "5", "59s", "31m", "-5m"])
+      expect(() => parseDeadline(text), text).to.throw("from 1m to 30m");
   });
 });

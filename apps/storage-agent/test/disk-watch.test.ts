@@ -17,13 +17,13 @@ const DAEMONS = [
 const OTHERS = [
   "system.slice/cluster-os-storage-disk-watch.service",
   "system.slice/cluster-os-wireguard.service",
-  "system.slice/system-cluster\\x2dos\\x2dceph\\x2dfuse.slice",
+  "system.slice/cluster-os-ceph-fuse@shared.service",
   "system.slice/slurmstepd.scope",
   "system.slice/ssh.service",
 ];
 
 describe("storage-disk-watch", () => {
-  it("freezes the daemons only while a write hangs", async function () {
+  it("freezes the daemons only while a read hangs", async function () {
     this.timeout(120_000);
     using directory = mkdtempDisposableSync(join(tmpdir(), "disk-watch-"));
     const at = (...names: string[]): string => join(directory.path, ...names);
@@ -39,7 +39,7 @@ describe("storage-disk-watch", () => {
     try {
       await delay(4000);
       expect(frozen()).to.deep.equal([]);
-      // Opening a pipe blocks until it has a reader.
+      // Opening a pipe blocks until it has a writer.
       await execa("mkfifo", [at("pipe")]);
       renameSync(at("pipe"), at("probe"));
       await until("the freeze", () => frozen().join() === DAEMONS.join());

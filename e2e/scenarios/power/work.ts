@@ -26,7 +26,7 @@ export class Work {
     return this.#job;
   }
 
-  /** The job needs five seconds for its checkpoint, and then exits with 0. Its next run only records that it found the checkpoint. */
+  /** The job's script dies of SIGTERM, and its child needs 15 seconds for the checkpoint. Its next run only records that it found the checkpoint. */
   async start(jobNode: LabNode, user: HubUser): Promise<void> {
     const cluster = this.#cluster;
     const directory = this.#directory;
@@ -37,7 +37,7 @@ export class Work {
       ...cluster.nodes.map(({ name }) => `${directory}/${name}`),
     );
     const script = `if [ -e checkpoint ]; then cp checkpoint resumed; exit; fi
-      trap 'sleep 5; ${printResult(this.name)} >checkpoint; exit 0' TERM; while :; do sleep 1; done`;
+      (trap 'sleep 15; ${printResult(this.name)} >checkpoint; exit 0' TERM; while :; do sleep 1; done); true`;
     this.#job = await cluster.submit(
       jobNode,
       script,

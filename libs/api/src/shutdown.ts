@@ -1,8 +1,8 @@
 /** The shutdown of the whole cluster, and the flush that precedes every node's poweroff. */
 import { z } from "zod";
 
-/** The limits of `deadlineS`. */
-export const SHUTDOWN_DEADLINE_S = { least: 60, most: 7200 } as const;
+/** The limits of `deadlineS`. systemd itself forces a poweroff after 30 minutes. */
+export const SHUTDOWN_DEADLINE_S = { least: 60, most: 1800 } as const;
 
 const Deadline = z
   .int()
@@ -14,6 +14,7 @@ const Time = z.int().min(0).max(8e15);
 export const ShutdownPlan = z.object({
   atMs: Time.describe("When the shutdown starts, in Unix milliseconds."),
   deadlineS: Deadline,
+  isWarningOnly: z.boolean().optional().describe("True on a node that was a worker when it got the plan."),
 });
 export type ShutdownPlan = z.infer<typeof ShutdownPlan>;
 
@@ -97,6 +98,6 @@ export const SHUTDOWN_ROUTES = {
       "the other nodes flush, and waits for them. Returns 409 on a node that is not stopping.",
     request: LastFlushRequest,
     answer: LastFlushReport,
-    timeoutMs: 7_200_000,
+    timeoutMs: 1_800_000,
   },
 } as const;

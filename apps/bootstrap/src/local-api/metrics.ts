@@ -62,6 +62,8 @@ function autopilotMetrics({
 }
 
 function ownMetrics({ kubernetes, problems, counters }: NodeStatus): readonly Metric[] {
+  // After a power cut, it would raise an alert for every node.
+  const lasting = problems.filter(({ kind }) => kind !== "unclean-boot");
   const samples = Object.entries(counters).map(([what, value]) => ({ labels: { what }, value }));
   return [
     one(
@@ -69,7 +71,7 @@ function ownMetrics({ kubernetes, problems, counters }: NodeStatus): readonly Me
       "Whether Kubernetes is ready on this node.",
       Number(kubernetes.state === "ready"),
     ),
-    one("problems", "Current problems on this node; `cluster-os status` describes them.", problems.length),
+    one("problems", "Current problems on this node; `cluster-os status` describes them.", lasting.length),
     { ...gauge("protocol_total", "Protocol events since bootstrap started.", samples), type: "counter" },
   ];
 }

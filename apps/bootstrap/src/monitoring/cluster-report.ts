@@ -18,6 +18,8 @@ import { judgeServices, type ServiceObservation } from "./service-problems.ts";
 
 export const CLUSTER_REPORT_TOPIC = "cluster-report";
 
+const OLDER_SERVER = new Error("the server runs an older release");
+
 const ClusterReport = z.object({
   nodes: NodeRecords,
   services: ServiceStates,
@@ -35,7 +37,7 @@ export function serverReport(nodes: NodeWatch, observation: ServiceObservation |
   };
 }
 
-/** Asks all live servers at once, because one may hang. Undefined without a cluster, and from an older server. */
+/** Asks all live servers at once, because one may hang. Undefined without a cluster, and if all servers are older. */
 export async function fetchClusterReport(context: ModuleContext): Promise<ClusterReport | undefined> {
   const { view, peers, timeouts } = context;
   if (view.selfIndex === undefined) return undefined;
@@ -47,7 +49,10 @@ export async function fetchClusterReport(context: ModuleContext): Promise<Cluste
   const requests = (ready.length > 0 ? ready : servers).map((server) =>
     requestReport(peers, server, request),
   );
-  return Promise.any(requests).catch(({ errors: [error] }: AggregateError) => {
+  const reports = requests.map(async (report) => (await report) ?? Promise.reject(OLDER_SERVER));
+  return Promise.any(reports).catch(({ errors }: AggregateError) => {
+    if (errors.length > 0 && errors.every((one) => one === OLDER_SERVER)) return undefined;
+    const error: unknown = errors.find((one) => one !== OLDER_SERVER);
     const why = error === undefined ? "none is running" : describeError(error);
     const message = `the state of the services is unknown, because no server responds: ${why}`;
     return { nodes: {}, services: {}, problems: [{ kind: "status-unknown", message }] };

@@ -77,7 +77,7 @@ export class ShutdownOrders {
 
   /** Accepts an order from a server. */
   async accept({ challenge, order }: ShutdownOrder, from: string): Promise<void> {
-    const { host, changed, timeouts, clock, logger } = this.#options;
+    const { host, isServer, changed, timeouts, clock, logger } = this.#options;
     if (this.#start && order.kind === "start") return;
     if (this.#start) throw new PeerApiError(409, "it is already shutting down");
     if (challenge !== this.#challenge)
@@ -92,7 +92,7 @@ export class ShutdownOrders {
       };
       void host.warn(warningOf());
     } else if (order.kind === "plan") {
-      const plan = { atMs: order.atMs, deadlineS: order.deadlineS };
+      const plan = { atMs: order.atMs, deadlineS: order.deadlineS, isWarningOnly: !isServer() };
       await host.writePlan({ plan, notice: warningOf(plan) });
       this.#lastStepMs = clock.wallTime();
       void host.warn(warningOf(plan));

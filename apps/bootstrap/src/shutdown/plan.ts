@@ -11,10 +11,15 @@ export type PlanStep =
   | { readonly kind: "start" | "expire" }
   | { readonly kind: "wait"; readonly forMs: number; readonly isWarningDue: boolean };
 
-/** Only servers start it, so a worker that has missed the cancellation stays on. `lastMs` is the time of the previous step. */
-export function nextStep({ atMs }: ShutdownPlan, isServer: boolean, lastMs: number, nowMs: number): PlanStep {
+/** Only servers start it, so a worker that has missed the cancellation stays on, even after a promotion. `lastMs` is the time of the previous step. */
+export function nextStep(
+  { atMs, isWarningOnly }: ShutdownPlan,
+  isServer: boolean,
+  lastMs: number,
+  nowMs: number,
+): PlanStep {
   if (nowMs >= atMs + EXPIRY_MS) return { kind: "expire" };
-  if (nowMs >= atMs && isServer) return { kind: "start" };
+  if (nowMs >= atMs && isServer && !isWarningOnly) return { kind: "start" };
   const warnings = WARNINGS_MS.map((before) => atMs - before);
   return {
     kind: "wait",

@@ -47,7 +47,7 @@ export const drain: Command = command({
     step(`${node} is cordoned`);
     await waitUntilClear(cluster, step, () => clearWork(cluster, consent));
     step("it runs no job or notebook");
-    const outage = await moveServices(cluster, step);
+    const outage = await moveServices(cluster, step, flags.anyway === true);
 
     if (mayBeDemoted) await cluster.setState(true, retiring);
     await waitUntilClear(cluster, step, handOver.check);
@@ -94,6 +94,7 @@ function reportPatch(node: string, isChanged: boolean, { stdout }: Context): voi
 async function moveServices(
   cluster: DrainCluster,
   step: (what: string) => void,
+  anyway: boolean,
 ): Promise<string | undefined> {
   const { node } = cluster;
   const moving = readyHubComponents(await cluster.hubPods(), (name) => name === node);
@@ -101,7 +102,7 @@ async function moveServices(
   step("its pods are evicted");
   let outage: string | undefined;
   await waitUntilClear(cluster, step, async () => {
-    const slurm = planSlurm(node, await cluster.slurm(), await cluster.nodes());
+    const slurm = planSlurm(node, await cluster.slurm(), await cluster.nodes(), anyway);
     outage = slurm.outage;
     if (slurm.wait !== undefined) return { reason: slurm.wait };
     const moved = readyHubComponents(await cluster.hubPods(), (name) => name !== node);

@@ -19,7 +19,7 @@ export const shutdown: Command = command({
   flags: {
     "--at TIME": 'start at this local time instead of now: 18:00, "2027-03-05 18:00" or +30m',
     "--deadline DURATION":
-      "force the nodes off this long after the start, from 1m to 2h; jobs get up to half of it (default 5m)",
+      "force the nodes off this long after the start, from 1m to 30m; jobs get up to half of it (default 5m)",
     "--cancel": "cancel a planned shutdown",
     "--yes": "do not ask",
   },
@@ -62,6 +62,7 @@ export const shutdown: Command = command({
     const within = formatDuration(report.deadlineS);
     stdout.write(`Shutting down ${quantity(reached.length, "node")} ${when}, within ${within}.\n`);
     stdout.write(describeMissed(report, "The order did not reach"));
+    if (atMs !== undefined && report.planned) requireAllServers(report, program);
     if (atMs !== undefined) stdout.write(`To cancel it: ${program} shutdown --cancel\n`);
     else if (reached.length < report.nodes.length)
       stdout.write("If such a node is still on, press its power button once.\n");
@@ -87,19 +88,25 @@ function describeMissed({ nodes }: ShutdownReport, prefix: string): string {
 }
 
 function reportCancellation(report: ShutdownReport, { stdout, clock, program }: Context): void {
-  const { planned, nodes } = report;
-  const missed = nodes.filter(({ isServer, problem }) => isServer && problem !== undefined);
+  const { planned } = report;
   stdout.write(describeMissed(report, "The cancellation did not reach"));
-  if (missed.length > 0)
-    throw new CommandError(
-      "a server that has missed the cancellation can still start the shutdown, unless it is off or has restarted",
-      {
-        hint: `repeat ${program} shutdown --cancel once ${missed.map(({ name }) => name).join(" and ")} can be reached`,
-      },
-    );
+  requireAllServers(report, program);
   stdout.write(
     planned
       ? `Cancelled the shutdown on ${formatTime(planned.atMs, clock.wallTime())}.\n`
       : "No shutdown is planned.\n",
+  );
+}
+
+function requireAllServers({ nodes }: ShutdownReport, program: string): void {
+  const missed = nodes.flatMap(({ name, isServer, problem }) =>
+    isServer && problem !== undefined ? [name] : [],
+  );
+  if (missed.length === 0) return;
+  throw new CommandError(
+    `unless it is off or has restarted, ${missed.join(" or ")} can still start an earlier plan`,
+    {
+      hint: `repeat this command once ${program} status shows every server`,
+    },
   );
 }

@@ -44,6 +44,7 @@ export function planSlurm(
   node: string,
   slurm: SlurmClusterObject | undefined,
   nodes: Nodes,
+  anyway: boolean = false,
 ): ServiceDecision {
   const { activeController, replicas = [] } = slurm?.status ?? {};
   if (!replicas.some((replica) => replica.node === node) && activeController?.node !== node) return {};
@@ -55,7 +56,8 @@ export function planSlurm(
     return { outage: "SLURM's controller cannot do without it, so no job starts until it is back" };
   if (others.filter((one) => isReady(one) && !isDrained(one)).length * 2 <= replicas.length)
     return {
-      wait: "slurmctld needs this node's replica of its state, because another replica is down or drained",
+      [anyway ? "outage" : "wait"]:
+        "slurmctld needs this node's replica of its state, because another replica is down or drained",
     };
   if ((activeController?.node ?? node) === node) return { wait: "slurmctld is moving to another node" };
   const own = nodes.find(({ metadata }) => metadata.name === node);

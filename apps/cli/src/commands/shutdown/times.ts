@@ -37,7 +37,7 @@ export function parseDeadline(text: string): number {
   const seconds = durationSeconds(text);
   if (seconds !== undefined && seconds >= least && seconds <= most) return seconds;
   throw new UsageError(
-    `--deadline "${text}" must be a duration from ${formatDuration(least)} to ${formatDuration(most)}, for example 3m or 1h30m`,
+    `--deadline "${text}" must be a duration from ${formatDuration(least)} to ${formatDuration(most)}, for example 3m or 1m30s`,
   );
 }
 

@@ -30,7 +30,7 @@ export function checkProblems(facts: HostFacts): readonly Finding[] {
     // Once the cluster has formed, unrelated nodes on the network do not affect it.
     const isNeighbour = kind === "foreign-tag" && status.clusterId !== undefined;
     // Bootstrap has lowered the mesh's packet size, so transfers no longer stall.
-    const isMild = isNeighbour || kind === "path-too-narrow";
+    const isMild = isNeighbour || kind === "path-too-narrow" || kind === "unclean-boot";
     return [finding(KINDS[kind] ?? "other", message, isMild ? { severity: "warning" } : {})];
   });
 }
