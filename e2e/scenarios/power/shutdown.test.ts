@@ -112,6 +112,14 @@ describe("switching the cluster off", function () {
       await powerOff(node);
       await awaitOff(node);
     }
+    // The node with the oldest data returns first.
+    for (const { machine } of [first, third]) await machine.start();
+    const member = '--output=jsonpath={.status.conditions[?(@.type=="Member")].reason}';
+    const isAwaited = async (): Promise<void> => {
+      expect(await cluster.kubectl("get", "clusternode", second.name, member)).to.equal("Awaited");
+      expect(await first.machine.run(["cluster-os", "plan"])).to.include("may still be switched on");
+    };
+    await cluster.eventually("the missing node is awaited", isAwaited, 3 * MINUTE_MS);
     await switchOn();
     await work.expectIntact(false);
     await work.expectResumed();
