@@ -6,7 +6,7 @@ import { FakeLab, FakeMachine, NAMES, NOW_MS, type } from "./support.ts";
 function server(...jobs: readonly (readonly [id: string, requeue: string, name: string])[]) {
   const machine = new FakeMachine(1);
   machine.capture = (argv) => {
-    const separator = /JobArrayID:(\w+)/.exec(argv.join())?.[1];
+    const separator = /JobArrayID:([^\d,][^,]*)/.exec(argv.join())?.[1];
     const rows = jobs.map(([id, requeue, name]) =>
       [id, "RUNNING", "ada", "1:00", "1", requeue, name, "", "\n"].join(separator),
     );

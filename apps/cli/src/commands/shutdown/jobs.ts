@@ -8,7 +8,8 @@ const NOT_INSTALLED = 127;
 
 /** Says what a shutdown does to the running jobs. It never fails, because a shutdown must work without SLURM. */
 export async function describeJobs(server: Host, { rng }: Context, isPlanned: boolean): Promise<string> {
-  const separator = Buffer.from(rng.bytes(8)).toString("hex");
+  // squeue would read leading digits as the column's width.
+  const separator = `|${Buffer.from(rng.bytes(8)).toString("hex")}|`;
   const { exitCode, stdout, stderr } = await server
     .capture(["timeout", String(SQUEUE_S), ...squeueCommand(undefined, separator)])
     .catch((error: unknown) => ({ exitCode: 1, stdout: "", stderr: describeError(error) }));
