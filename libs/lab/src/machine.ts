@@ -2,7 +2,7 @@ import { waitFor } from "@cluster-os/std/drivers";
 import { cleanMachine } from "./drivers/clean.ts";
 import { requireSuccess, type ExecOptions, type ExecResult } from "./drivers/enter.ts";
 import { changeFabric, readFabric } from "./drivers/ip.ts";
-import { acquireLock } from "./drivers/lock.ts";
+import { acquireLock, lockNetwork } from "./drivers/lock.ts";
 import { isAlive, signalProcess } from "./drivers/processes.ts";
 import type { LabStore } from "./drivers/store.ts";
 import { planFabric } from "./fabric.ts";
@@ -233,10 +233,7 @@ export class Machine {
 
 /** Reconciles the network with the lab's state. The machines in `also` are connected even if they are still off. */
 export async function connect(names: LabNames, lab: LabState, ...also: readonly number[]): Promise<void> {
-  await using _lock = await acquireLock(`network ${names.fabric}`, {
-    what: "the lab's network",
-    timeoutMs: 30_000,
-  });
+  await using _lock = await lockNetwork(names.fabric);
   const observed = await readFabric(names);
   const present = observed.namespaces.flatMap((name) => names.numberOf(name) ?? []);
   const machines = [...new Set([...present, ...also])].sort((left, right) => left - right);

@@ -8,6 +8,7 @@ import { thaw } from "./freezer.ts";
 import { abortFuseMountsOf } from "./fuse.ts";
 import { detachHostBridge } from "./host-bridge.ts";
 import { listNamespaces, NAMESPACES, removeVeth, removeNamespace } from "./ip.ts";
+import { lockNetwork } from "./lock.ts";
 import {
   findLaunches,
   isAlive,
@@ -25,8 +26,16 @@ export interface CleanOptions {
 
 /** Kills a machine's remaining processes, and removes its cgroups and network. Its disk is kept. */
 export async function cleanMachine({ names, store }: CleanOptions, number: number): Promise<void> {
-  await removeVeth(names.fabric, number);
-  await cleanUntilEmpty(() => observeMachine(names, store, number));
+  // Another machine's start may be connecting this one's namespace.
+  const locked = async (change: () => Promise<void>): Promise<void> => {
+    await using _lock = await lockNetwork(names.fabric);
+    await change();
+  };
+  await locked(() => removeVeth(names.fabric, number));
+  await cleanUntilEmpty(
+    () => observeMachine(names, store, number),
+    (action) => (action.kind === "remove-namespace" ? locked(() => perform(action)) : perform(action)),
+  );
 }
 
 /** Kills and removes all of a lab's resources, recorded or not, including its directory. Returns whether there were any. */
@@ -43,11 +52,14 @@ export async function emptyNamespace(namespace: string): Promise<void> {
 /** Enough passes to catch processes that start between two observations. A machine starts only once. */
 const MAX_PASSES = 10;
 
-async function cleanUntilEmpty(observe: () => Promise<Leftovers>): Promise<boolean> {
+async function cleanUntilEmpty(
+  observe: () => Promise<Leftovers>,
+  act: typeof perform = perform,
+): Promise<boolean> {
   for (let pass = 0; pass < MAX_PASSES; pass += 1) {
     const actions = planCleanup(await observe());
     if (actions.length === 0) return pass > 0;
-    for (const action of actions) await perform(action);
+    for (const action of actions) await act(action);
   }
   throw new LabError("new processes keep appearing while the lab is cleaned up", {
     hint: "stop whatever starts them, and run down again",

@@ -32,6 +32,11 @@ export async function acquireLock(name: string, options: LockOptions): Promise<A
   }
 }
 
+/** Held for every change of a lab's namespaces and links. */
+export function lockNetwork(fabric: string): Promise<AsyncDisposable> {
+  return acquireLock(`network ${fabric}`, { what: "the lab's network", timeoutMs: 30_000 });
+}
+
 /** Binds the lock's socket. Returns undefined if the name is already bound, by this process or another. */
 async function listen(name: string): Promise<Server | undefined> {
   const server = createServer((connection) => connection.destroy());
