@@ -41,7 +41,7 @@ describe("unwritten data", function () {
     const counts = `n=0; while n=$((n+1)); do
       { echo "BdiWritten: $n kB"; mkfifo next; mv next ${STATS}; } >${STATS}; [ $n != 5 ] || touch written; done`;
     const kernel = execa("sh", ["-c", counts], { cwd: prefix, reject: false });
-    const result = await flush("until [ -e written ]; do sleep 0.1; done", "--stall=0");
+    const result = await flush("until [ -e written ]; do sleep 0.1; done", "--stall=0", "--wait-for-others");
     kernel.kill();
     await kernel;
     expect(result).to.include({ exitCode: 0, stderr: "" });
