@@ -44,7 +44,7 @@ export async function createModules(context: ModuleContext): Promise<readonly Mo
   add(addonsModule(context, { firewall, controlPlane }));
   const backup = add(backupModule(context, { controlPlane }));
   const monitoring = add(monitoringModule(context, { mesh, controlPlane, backup }));
-  add(shutdownModule(context));
+  add(shutdownModule(context, { monitoring }));
   add(recoveryModule(context, { kubernetes, snapshots }));
   const departure = add(departureModule(context, { mesh, firewall, lan, controlPlane, kubernetes }));
   const status = add(

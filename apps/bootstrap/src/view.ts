@@ -18,8 +18,10 @@ export interface PlacedMember {
 export interface RosterEntry {
   readonly nodeId: NodeId;
   readonly index: number;
-  /** Whether it has announced its departure, and has not rejoined since. */
+  /** Whether it has announced its departure, and has not rejoined since. False while it is unseen. */
   readonly hasLeft: boolean;
+  /** Gossip's table is not stored, so after a restart of the whole cluster, it lacks the nodes that are off or have left. */
+  readonly isUnseen?: boolean;
 }
 
 /**
@@ -80,14 +82,14 @@ export class View {
 
   /** Every admitted node, including those from which no gossip was ever received. */
   roster(): readonly RosterEntry[] {
-    const left = new Set(
-      this.#protocol
-        .members()
-        .filter(({ status }) => status === "left")
-        .map(({ nodeId }) => nodeId),
-    );
+    const statuses = new Map(this.#protocol.members().map(({ nodeId, status }) => [nodeId, status]));
     const entries = this.#protocol.roster?.entries() ?? [];
-    return entries.map(({ nodeId, index }) => ({ nodeId, index, hasLeft: left.has(nodeId) }));
+    return entries.map(({ nodeId, index }) => ({
+      nodeId,
+      index,
+      hasLeft: statuses.get(nodeId) === "left",
+      isUnseen: !statuses.has(nodeId),
+    }));
   }
 
   /** Name and mesh address of every admitted node, reachable or not, lowest index first. Revoked nodes are not admitted. */
@@ -135,7 +137,7 @@ export class View {
       .map(({ index }) => this.#addressOf(index));
   }
 
-  /** Admitted members, lowest index first. */
+  /** The admitted members in gossip's table, lowest index first. To count nodes, use {@link roster}. */
   members(): readonly PlacedMember[] {
     const { roster } = this.#protocol;
     if (!roster) return [];

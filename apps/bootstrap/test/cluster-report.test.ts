@@ -72,6 +72,11 @@ describe("the services' problems", () => {
     expect(of("1 daemons have recently crashed")).to.deep.equal([]);
   });
 
+  it("include a slow disk", () => {
+    const storage = { conditions: [READY], diskProblems: [{ node: "b", disk: "/dev/sdb", reason: "Slow" }] };
+    expect(kinds({ services: { storage }, silentOperators: [] })).to.deep.equal(["storage-disk"]);
+  });
+
   it("include a service that is reported as ready but does not respond", async () => {
     let isUp = false;
     const probe = async (): Promise<void> => (isUp ? undefined : Promise.reject(new Error("timed out")));
@@ -122,6 +127,19 @@ describe("after a restart", () => {
     expect(planRecord({ ...none, saved, object, gossip: "failed" })).to.deep.equal({
       product: { serial: "2" },
     });
+  });
+
+  it("a new server learns from the API that an unseen node has left", () => {
+    const status = { conditions: [condition("Member", "False", "Left")] };
+    const object: ClusterNodeObject = {
+      apiVersion: "",
+      kind: "ClusterNode",
+      metadata: { name: "n" },
+      status,
+    };
+    const sources = { saved: undefined, object, reported: undefined };
+    expect(planRecord({ ...sources, gossip: undefined })).to.deep.equal({ hasLeft: true });
+    expect(planRecord({ ...sources, gossip: "alive" })).to.deep.equal({});
   });
 
   it("the status lists the nodes and voters that have not returned", () => {

@@ -51,6 +51,7 @@ describe("a server's watch of the nodes", () => {
     );
 
     const restarted = await watchAfterRound([OLD]);
+    expect([watch.failed(), restarted.failed()]).to.deep.equal([[], [node]]);
     expect(restarted.problems(false)).to.deep.equal([]);
     expect(restarted.metrics()).to.include(`cluster_os_node_info{instance="${node}",pc="serial 4XK2"} 1`);
   });

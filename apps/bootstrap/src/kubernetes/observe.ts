@@ -1,8 +1,8 @@
 import { RETIRING_ROLES } from "@cluster-os/api";
 import { nodeName, type NodeId } from "@cluster-os/identity";
-import type { AutopilotSnapshot } from "@cluster-os/election";
 import type { Distribution, EtcdMemberStatus, NodePlacement } from "@cluster-os/kubernetes";
 import { podNetwork } from "@cluster-os/mesh";
+import type { GossipedNode } from "../server/autopilot/autopilot.ts";
 import type { OtherServer } from "../time/clock-watch.ts";
 import type { View } from "../view.ts";
 import { balancedServers } from "./balanced-servers.ts";
@@ -72,25 +72,25 @@ export async function namedMembers(
   );
 }
 
-/** Returns the members as autopilot's input, without those that have left. */
-export function autopilotNodes(view: View): AutopilotSnapshot["nodes"] {
+/** Returns the admitted nodes as autopilot's input, without those that gossip reports as left. An unseen node counts as failed. */
+export function autopilotNodes(view: View): readonly GossipedNode[] {
   const { epoch } = view.epoch;
-  return view.members().flatMap(({ member: { nodeId, status, description }, index }) =>
-    status === "left"
-      ? []
-      : [
-          {
-            nodeId,
-            rank: index,
-            isAlive: status === "alive",
-            isFailed: status === "failed",
-            isReady: description?.kubernetes.state === "ready" && description.kubernetes.epoch === epoch,
-            limits: description?.serverLimits,
-            replacesUnfitServers: description?.replacesUnfitServers ?? false,
-            ...retirementIn(description?.roles ?? []),
-          },
-        ],
-  );
+  const members = new Map(view.members().map(({ member }) => [member.nodeId, member]));
+  return view.roster().flatMap(({ nodeId, index, hasLeft, isUnseen = false }) => {
+    if (hasLeft) return [];
+    const { status = "failed", description } = members.get(nodeId) ?? {};
+    return {
+      nodeId,
+      rank: index,
+      isUnseen,
+      isAlive: status === "alive",
+      isFailed: status === "failed",
+      isReady: description?.kubernetes.state === "ready" && description.kubernetes.epoch === epoch,
+      limits: description?.serverLimits,
+      replacesUnfitServers: description?.replacesUnfitServers ?? false,
+      ...retirementIn(description?.roles ?? []),
+    };
+  });
 }
 
 /** Reads the retirement state from a node's gossiped roles. */

@@ -61,7 +61,11 @@ export function statusModule(context: ModuleContext, modules: Dependencies): Sta
       status,
       // An administrator requests this, so it queries etcd. node-agent requests `status`, which is cached.
       cluster: () => modules.monitoring.complete(cluster()),
-      members: async () => memberList(view),
+      members: async () =>
+        memberList(
+          view,
+          view.roster().some(({ isUnseen }) => isUnseen) ? await modules.monitoring.records() : {},
+        ),
       ringKeys: async () => ringKeyReport(view, protocol.status),
       rotateRingKey: async () => {
         requireAuthority(view, protocol.status);

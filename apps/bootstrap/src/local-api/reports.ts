@@ -16,6 +16,7 @@ import type { KubernetesStatus } from "@cluster-os/kubernetes";
 import type { Member } from "@cluster-os/membership";
 import type { DeviceState } from "@cluster-os/mesh";
 import { equalBytes, type Instant, type Timeouts } from "@cluster-os/std";
+import type { NodeRecords } from "../monitoring/nodes/records.ts";
 import { versionProblems } from "../protocol/version-skew.ts";
 import { describeAction, type AutopilotView } from "../server/autopilot/autopilot.ts";
 import type { Step } from "../steps.ts";
@@ -27,27 +28,33 @@ export function healthOf(status: Member["status"]): MemberHealth {
   return status === "alive" ? "healthy" : status;
 }
 
-/** Builds `cluster-os members -o json`. For a revoked node, only its identity is still known. */
-export function memberList(view: Pick<View, "members" | "revoked">): MemberList {
-  const admitted = view.members().map(({ member }): MemberListEntry => ({
-    name: member.name,
-    node_id: member.nodeId,
-    roles: member.description?.roles ?? [],
-    capabilities: {
-      cpu: member.description?.capabilities.cpu ?? 0,
-      ram: ramText(member.description?.capabilities.memoryBytes ?? 0),
-      gpu: (member.description?.capabilities.gpus ?? 0) > 0,
-    },
-    status: healthOf(member.status),
-  }));
-  const removed = view.revoked().map((nodeId): MemberListEntry => ({
+/** Builds `cluster-os members -o json`. Of an unseen or revoked node, only the identity is known. */
+export function memberList(
+  view: Pick<View, "roster" | "members" | "revoked">,
+  records: NodeRecords,
+): MemberList {
+  const members = new Map(view.members().map(({ member }) => [member.nodeId, member]));
+  const admitted = view.roster().map(({ nodeId }) => {
+    const { status = records[nodeName(nodeId)]?.hasLeft ? "left" : "failed", description } =
+      members.get(nodeId) ?? {};
+    return memberEntry(nodeId, healthOf(status), description);
+  });
+  return [...admitted, ...view.revoked().map((nodeId) => memberEntry(nodeId, "removed"))];
+}
+
+function memberEntry(
+  nodeId: NodeId,
+  status: MemberListEntry["status"],
+  description?: Member["description"],
+): MemberListEntry {
+  const { cpu = 0, memoryBytes = 0, gpus = 0 } = description?.capabilities ?? {};
+  return {
     name: nodeName(nodeId),
     node_id: nodeId,
-    roles: [],
-    capabilities: { cpu: 0, ram: ramText(0), gpu: false },
-    status: "removed",
-  }));
-  return [...admitted, ...removed];
+    roles: description?.roles ?? [],
+    capabilities: { cpu, ram: ramText(memoryBytes), gpu: gpus > 0 },
+    status,
+  };
 }
 
 /**

@@ -5,6 +5,7 @@ import type { MeshModule } from "../mesh/module.ts";
 import type { Module, ModuleContext } from "../module.ts";
 import { PeerApiError } from "../peer-api/protocol.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
+import type { RosterEntry } from "../view.ts";
 import {
   CLUSTER_REPORT_TOPIC,
   completeStatus,
@@ -15,6 +16,7 @@ import {
 import { DiskWatch } from "./disk-health.ts";
 import { Monitoring } from "./monitoring.ts";
 import { NodeWatch } from "./nodes/node-watch.ts";
+import type { NodeRecords } from "./nodes/records.ts";
 import { encodeReport } from "./peer-reports.ts";
 import { SLURM_PROBE_TOPIC, slurmProbeHandler } from "./service-probes.ts";
 
@@ -31,6 +33,10 @@ interface Dependencies {
 export interface MonitoringModule extends Module {
   /** Adds what the servers know about the nodes and the services to this node's view of the cluster. */
   readonly complete: (own: Promise<ClusterStatus>) => Promise<ClusterStatus>;
+  /** The admitted nodes that have not left. Only a server remembers the departures before a restart of the whole cluster. */
+  readonly expected: () => readonly RosterEntry[];
+  /** The servers' records of the nodes; empty if no server responds. */
+  readonly records: () => Promise<NodeRecords>;
 }
 
 /** Runs the exporters, Prometheus and Alertmanager, and writes the overview for `cluster-os status`. */
@@ -50,12 +56,17 @@ export function monitoringModule(
     isMeshUp: () => mesh.mtu() !== undefined,
   });
   const routes = { testAlerts: (signal: AbortSignal) => monitoring.testAlerts(signal) };
-  if (!context.hasMonitoring) return { routes, complete: (own) => own };
+  const expected = (): readonly RosterEntry[] => nodes.expected();
+  const records = async (): Promise<NodeRecords> =>
+    view.isServer(self) ? nodes.records() : ((await fetchClusterReport(context))?.nodes ?? {});
+  if (!context.hasMonitoring) return { routes, expected, records, complete: (own) => own };
   const report = (): ClusterReport => serverReport(nodes, monitoring.observation);
   const disks = new DiskWatch();
   const settings = (): unknown => [clusterSettings.current.monitoring, clusterSettings.current.alerts];
   return {
     routes,
+    expected,
+    records,
     complete: async (own) => {
       const [status, known] = await Promise.all([
         own,

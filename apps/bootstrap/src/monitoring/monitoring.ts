@@ -202,9 +202,7 @@ export class Monitoring implements Disposable {
   async #observe(prometheus: string | undefined, signal: AbortSignal): Promise<ClusterOverview> {
     const { controlPlane, daemon } = this.#options;
     const { kube } = controlPlane;
-    const failed = this.#options.view
-      .members()
-      .flatMap(({ member }) => (member.status === "failed" ? nodeName(member.nodeId) : []));
+    const failed = this.#options.nodes.failed();
     const reported = await this.#serviceWatch.read(kube, failed, this.#limited(signal));
     const services = await this.#probes.confirm(reported, signal);
     const { silentOperators } = this.#serviceWatch;

@@ -79,7 +79,7 @@ export class AutopilotRunner {
       retiring: () => roles.retiring(),
       kubelets: () => roles.kubelets(),
       zones: () => roles.zones(),
-      workersOnly: () => roles.workersOnly(),
+      members: () => roles.members(),
     };
     try {
       await this.#autopilot.round(store, isLeader, signal);

@@ -21,6 +21,7 @@ import { readPending } from "./admission/pending-nodes.ts";
 import { applyObject, CLUSTER_NODES, createOnce, FIELD_MANAGER } from "./kube.ts";
 import type { NodeEvents } from "./node-events.ts";
 import {
+  isMarkedLeft,
   OWN_CONDITIONS,
   planExposure,
   planIdentity,
@@ -142,7 +143,10 @@ export class ClusterObjects {
       const exposure = entry && isServer(entry.nodeId) ? planExposure(exposedBy()) : undefined;
       const states: Record<string, ConditionState> = {
         Member: planMember(
-          entry && { ...entry, isAwaited: awaited.includes(entry.nodeId) },
+          entry && {
+            hasLeft: entry.isUnseen ? isMarkedLeft(node) : entry.hasLeft,
+            isAwaited: awaited.includes(entry.nodeId),
+          },
           readPending(node) !== undefined,
         ),
         IdentityVerified: planIdentity(entry?.nodeId, node.status?.nodeID),

@@ -74,7 +74,8 @@ export function createComponents(
     self: holder,
     addressPlan,
     nameservers: () => distribution.nameservers(),
-    servers: () => view.servers.filter((id) => view.find(id)?.member.status !== "failed").map(nodeName),
+    servers: () =>
+      view.servers.filter((id) => (view.find(id)?.member.status ?? "failed") !== "failed").map(nodeName),
     nodes: () => view.nodeAddresses(),
   });
   const admission = new AdmissionService({

@@ -1,3 +1,5 @@
+import { findCondition, type ClusterNodeObject } from "@cluster-os/api";
+
 /** The conditions of a ClusterNode that bootstrap writes, because only it has the admission records. */
 export const OWN_CONDITIONS: readonly string[] = ["Member", "IdentityVerified", "RootKeysExposed"];
 
@@ -6,6 +8,11 @@ export interface ConditionState {
   readonly status: "True" | "False" | "Unknown";
   readonly reason: string;
   readonly message: string;
+}
+
+/** The Member condition is the record of a departure that outlasts a restart of the whole cluster. */
+export function isMarkedLeft({ status }: ClusterNodeObject): boolean {
+  return findCondition(status?.conditions, "Member")?.reason === "Left";
 }
 
 /** Computes the Member condition. `entry` is undefined for a node that was never admitted. */
@@ -23,7 +30,7 @@ export function planMember(
   if (!entry) {
     return { status: "False", reason: "NotAdmitted", message: "no admission record matches this node name" };
   }
-  if (entry.isAwaited)
+  if (entry.isAwaited && !entry.hasLeft)
     return {
       status: "True",
       reason: "Awaited",

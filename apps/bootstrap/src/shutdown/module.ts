@@ -3,13 +3,17 @@ import { encodeCbor, nodeName, type NodeId } from "@cluster-os/identity";
 import { distinct, Notifier } from "@cluster-os/reconcile";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import type { Module, ModuleContext } from "../module.ts";
+import type { MonitoringModule } from "../monitoring/module.ts";
 import { parseBody, PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
 import { FLUSH_TOPIC, LastFlush } from "./last-flush.ts";
 import { ORDER_TOPIC, ShutdownOrders, STATE_TOPIC } from "./orders.ts";
 import { peersOf, type Peer } from "./peers.ts";
 
 /** Shuts the cluster down on a server's order, and lets nodes that stop for any reason wait for each other's data. */
-export function shutdownModule(context: ModuleContext): Module {
+export function shutdownModule(
+  context: ModuleContext,
+  { monitoring }: { readonly monitoring: MonitoringModule },
+): Module {
   const { self, view, power: host, timeouts, clock, rng } = context;
   if (!host) {
     const refuse = (): Promise<never> =>
@@ -18,7 +22,7 @@ export function shutdownModule(context: ModuleContext): Module {
   }
   const common = { host, timeouts, clock, logger: context.logger.child({ part: "shutdown" }) };
   const requests = new Notifier();
-  const nodes = (): readonly Peer[] => peersOf(context, peerHandlers);
+  const nodes = (): readonly Peer[] => peersOf(context, monitoring.expected(), peerHandlers);
   const isServer = (): boolean => view.isServer(self);
   const orders = new ShutdownOrders({ ...common, isServer, nodes, changed: requests.notify, rng });
   const lastFlush = new LastFlush(common);

@@ -1,6 +1,6 @@
-import type { NodeId } from "@cluster-os/identity";
+import { nodeName, type NodeId } from "@cluster-os/identity";
 import { expect } from "chai";
-import { controlPlaneStatus } from "../../src/local-api/reports.ts";
+import { controlPlaneStatus, memberList } from "../../src/local-api/reports.ts";
 import type { PlacedMember, View } from "../../src/view.ts";
 
 const [a, b, c] = ["a", "b", "c"] as unknown as [NodeId, NodeId, NodeId];
@@ -17,6 +17,29 @@ function viewOf(servers: readonly NodeId[]): Pick<View, "members" | "isServer"> 
 
 const voter = (name: string) => ({ id: name, name, address: "", isLearner: false, healthy: true });
 const namesOf = ({ voters }: ReturnType<typeof controlPlaneStatus>) => voters.map(({ name }) => name);
+
+describe("the member list after a restart of the whole cluster", () => {
+  it("has the nodes that are still off, have left or were revoked", () => {
+    const [on, off, left, revoked] = [..."1234"].map((digit) => `ed25519:${digit.repeat(64)}`) as [
+      NodeId,
+      NodeId,
+      NodeId,
+      NodeId,
+    ];
+    const view = {
+      roster: () => [on, off, left].map((nodeId, at) => ({ nodeId, index: at + 1, hasLeft: false })),
+      members: () => [{ member: { nodeId: on, status: "alive" } }] as unknown as readonly PlacedMember[],
+      revoked: () => [revoked],
+    };
+    const list = memberList(view, { [nodeName(left)]: { hasLeft: true } });
+    expect(list.map(({ node_id, status }) => [node_id, status])).to.deep.equal([
+      [on, "healthy"],
+      [off, "failed"],
+      [left, "left"],
+      [revoked, "removed"],
+    ]);
+  });
+});
 
 describe("the reported voters", () => {
   it("are etcd's members, even if the elected servers have changed", () => {

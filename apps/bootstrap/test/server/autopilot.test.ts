@@ -107,7 +107,14 @@ class Fixture {
       retiring: () => Promise.resolve(this.retiring),
       kubelets: () => Promise.resolve(this.kubelets),
       zones: () => Promise.resolve(this.zones),
-      workersOnly: () => Promise.resolve(new Set(this.workersOnly)),
+      members: () =>
+        Promise.resolve(
+          new Map(
+            all
+              .map(nodeName)
+              .map((name) => [name, { hasLeft: false, isWorkerOnly: this.workersOnly.has(name) }]),
+          ),
+        ),
       read: () => Promise.resolve(this.roles),
       decide: (next: Omit<Roles, "pause">) => {
         if (this.losesWrite) return Promise.resolve(false);

@@ -1,9 +1,16 @@
-import { NAMESPACE, PENDING_LABEL } from "@cluster-os/api";
+import {
+  AUTOPILOT_PAUSE_ANNOTATION,
+  NAMESPACE,
+  PENDING_LABEL,
+  ROLES_OBJECT,
+  type ClusterNodeObject,
+} from "@cluster-os/api";
 import { generateIdentity, nodeName, type NodeId } from "@cluster-os/identity";
 import { FakeApiServer, NO_FAULTS } from "@cluster-os/kube/testing";
 import { seededRng } from "@cluster-os/std";
 import { delay, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
+import { isMarkedLeft } from "../../src/server/node-conditions.ts";
 import { SERVER_RESOURCES, SimulatedServers } from "./simulated-servers.ts";
 
 const PASS_MS = 2000;
@@ -11,9 +18,13 @@ const until = (what: string, isTrue: () => boolean) =>
   waitFor(isTrue, { what, timeoutMs: 20_000, everyMs: 1 });
 
 /** A leader and a follower that have finished their work. */
-async function idleCluster(stack: AsyncDisposableStack, size: number) {
+async function idleCluster(
+  stack: AsyncDisposableStack,
+  size: number,
+  { maxServers = 3, isPaused = false }: { maxServers?: 3 | 5; isPaused?: boolean } = {},
+) {
   const fake = stack.use(await FakeApiServer.start(SERVER_RESOURCES));
-  const cluster = stack.use(new SimulatedServers(size));
+  const cluster = stack.use(new SimulatedServers(size, maxServers));
   for (const [plural, objects] of Object.entries(cluster.initialObjects))
     for (const object of objects) fake.world.create(plural, object);
   const leader = await cluster.start(cluster.servers[0] as NodeId, fake.connection);
@@ -34,6 +45,13 @@ async function idleCluster(stack: AsyncDisposableStack, size: number) {
     }
   };
   await run(2);
+  if (isPaused)
+    fake.world.mergePatch("configmaps", `${NAMESPACE}/${ROLES_OBJECT}`, {
+      metadata: {
+        name: ROLES_OBJECT,
+        annotations: { [AUTOPILOT_PAUSE_ANNOTATION]: "the simulated etcd cannot grow" },
+      },
+    });
   await until("all watches", () => fake.openWatches === 20);
   await until("the caches", () => leader.controlPlane.watches.clusterNodes.cached?.length === size);
   await run(28);
@@ -114,6 +132,60 @@ describe("the control plane of a server", function () {
     await run(1);
     expect(cluster.removed).to.deep.equal([nodeName(departed)]);
   });
+
+  for (const [size, wanted] of [
+    [3, 3],
+    [7, 5],
+  ] as const)
+    it(`plans for the last of ${size} nodes that stays off after a full restart as for one that failed`, async () => {
+      const plans = [];
+      for (const isRestart of [false, true]) {
+        await using stack = new AsyncDisposableStack();
+        const { fake, cluster, leader, follower, run } = await idleCluster(stack, size, {
+          maxServers: 5,
+          isPaused: size > 3,
+        });
+        const off = cluster.nodeIds.at(-1) as NodeId;
+        if (isRestart) cluster.forget(off);
+        else cluster.setStatus(off, "failed");
+        await run(160);
+        plans.push(leader.controlPlane.autopilot?.plan);
+        expect(follower.controlPlane.autopilot?.plan.wanted).to.equal(wanted);
+        expect(fake.world.get("configmaps", `${NAMESPACE}/${ROLES_OBJECT}`)).to.nested.include({
+          "data.epoch": "0",
+        });
+      }
+      expect(plans[1]).to.deep.equal(plans[0]).and.include({ wanted });
+    });
+
+  for (const fate of ["left", "was removed", "was revoked"] as const)
+    it(`does not count a node that ${fate} before a full restart`, async () => {
+      await using stack = new AsyncDisposableStack();
+      const { fake, cluster, leader, run } = await idleCluster(stack, 7, { maxServers: 5, isPaused: true });
+      const gone = cluster.nodeIds.at(-1) as NodeId;
+      expect(leader.controlPlane.autopilot?.plan.wanted).to.equal(5);
+      if (fate === "left") cluster.setStatus(gone, "left");
+      else if (fate === "was removed") {
+        fake.world.mergePatch("clusternodes", nodeName(gone), {
+          metadata: { name: nodeName(gone), finalizers: [] },
+        });
+        fake.world.delete("clusternodes", nodeName(gone));
+      } else cluster.nodeIds.pop();
+      await run(3);
+      cluster.forget(gone);
+      await run(20);
+      expect(leader.controlPlane.autopilot?.plan.wanted).to.equal(3);
+      if (fate !== "left") return;
+      const hasLeft = (): boolean =>
+        isMarkedLeft(fake.world.get("clusternodes", nodeName(gone)) as ClusterNodeObject);
+      expect(hasLeft()).to.equal(true);
+      cluster.setStatus(gone, "alive");
+      await run(3);
+      expect([hasLeft(), leader.controlPlane.autopilot?.plan.wanted], "after it rejoins").to.deep.equal([
+        false,
+        5,
+      ]);
+    });
 
   it("reads from the API while its watches fail", async () => {
     await using stack = new AsyncDisposableStack();

@@ -1,5 +1,11 @@
 import { expect } from "chai";
-import { planExposure, planIdentity } from "../../src/server/node-conditions.ts";
+import { planExposure, planIdentity, planMember } from "../../src/server/node-conditions.ts";
+
+describe("planMember", () => {
+  it("does not await a node that has left", () => {
+    expect(planMember({ hasLeft: true, isAwaited: true })).to.include({ status: "False", reason: "Left" });
+  });
+});
 
 describe("planIdentity", () => {
   const table = [

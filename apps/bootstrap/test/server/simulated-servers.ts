@@ -47,15 +47,14 @@ export class SimulatedServers implements AsyncDisposable {
   readonly #authority = generateSigningKey(this.#rng);
   readonly #resources = new AsyncDisposableStack();
   readonly #genesis;
+  readonly #maxServers: 3 | 5;
   #members: readonly Member[];
 
-  constructor(size: number) {
+  constructor(size: number, maxServers: 3 | 5 = 3) {
+    this.#maxServers = maxServers;
     const rng = this.#rng;
     this.nodeIds = Array.from({ length: size }, () => generateIdentity(rng).nodeId);
-    const description = { roles: ["server"], kubernetes: { state: "ready", epoch: 1 } };
-    this.#members = this.nodeIds.map(
-      (nodeId) => ({ nodeId, status: "alive", description }) as unknown as Member,
-    );
+    this.#members = this.nodeIds.map((nodeId) => memberOf(nodeId, "alive"));
     const key = generateAgreementKey(rng).publicKey;
     this.#genesis = createGenesis({
       founders: this.servers.map((nodeId, at) => ({
@@ -109,9 +108,13 @@ export class SimulatedServers implements AsyncDisposable {
   }
 
   setStatus(nodeId: NodeId, status: Member["status"]): void {
-    this.#members = this.#members.map((member) =>
-      member.nodeId === nodeId ? { ...member, status } : member,
-    );
+    this.forget(nodeId);
+    this.#members = [...this.#members, memberOf(nodeId, status)];
+  }
+
+  /** As after a restart of the whole cluster, during which these nodes stay off. */
+  forget(...nodeIds: NodeId[]): void {
+    this.#members = this.#members.filter(({ nodeId }) => !nodeIds.includes(nodeId));
   }
 
   async start(self: NodeId, connection: Connection) {
@@ -131,7 +134,11 @@ export class SimulatedServers implements AsyncDisposable {
       child: () => logger,
     };
     const path = join(directory, "settings.json");
-    const settings = await ClusterSettings.open({ path, seed: settingsOfFile({ maxServers: 3 }), logger });
+    const settings = await ClusterSettings.open({
+      path,
+      seed: settingsOfFile({ maxServers: this.#maxServers }),
+      logger,
+    });
     const view = new View(this.#protocol());
     const noop = (): Promise<void> => Promise.resolve();
     const host = { isReady: true, mayRollBack: false };
@@ -177,7 +184,7 @@ export class SimulatedServers implements AsyncDisposable {
               name: nodeName(id),
               address: "",
               isLearner: false,
-              healthy: true,
+              healthy: view.find(id)?.member.status === "alive",
             })),
           ),
         nodes: () => autopilotNodes(view),
@@ -208,7 +215,7 @@ export class SimulatedServers implements AsyncDisposable {
         this.scans += 1;
         return nodeIds.map((nodeId, at) => ({ nodeId, index: at + 1 }));
       },
-      indexOf: (nodeId: NodeId) => nodeIds.indexOf(nodeId) + 1,
+      indexOf: (nodeId: NodeId) => nodeIds.indexOf(nodeId) + 1 || undefined,
       isRevoked: () => false,
       revoked: () => [],
     };
@@ -216,6 +223,11 @@ export class SimulatedServers implements AsyncDisposable {
     const fixed = { genesis: this.#genesis, servers: this.servers, joinKeyIds: [] };
     return { ...fixed, status, roster, members: () => this.#members } as unknown as NodeProtocol;
   }
+}
+
+function memberOf(nodeId: NodeId, status: Member["status"]): Member {
+  const description = { roles: ["server"], kubernetes: { state: "ready", epoch: 1 } };
+  return { nodeId, status, description } as unknown as Member;
 }
 
 function evaluatedClusterNode(nodeId: NodeId): AnyObject {

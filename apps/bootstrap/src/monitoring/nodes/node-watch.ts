@@ -62,6 +62,12 @@ export class NodeWatch implements Disposable {
     return this.#context.view.roster().filter(({ nodeId }) => !records[nodeName(nodeId)]?.hasLeft);
   }
 
+  /** The names of the expected nodes that have failed, or are unseen. */
+  failed(): readonly string[] {
+    const live = new Set(this.#live().map(({ member }) => member.name));
+    return this.#expectedNames().filter((name) => !live.has(name));
+  }
+
   records(): NodeRecords {
     const { view } = this.#context;
     const objects = this.#objectsByName();

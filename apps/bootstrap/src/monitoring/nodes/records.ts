@@ -2,6 +2,7 @@ import { NodeProduct, PRODUCT_ANNOTATION, type ClusterNodeObject } from "@cluste
 import type { Member } from "@cluster-os/membership";
 import { parseJson } from "@cluster-os/std";
 import { z } from "zod";
+import { isMarkedLeft } from "../../server/node-conditions.ts";
 
 const NodeRecord = z.object({
   description: z.string().exactOptional(),
@@ -25,7 +26,8 @@ export interface RecordSources {
 export function planRecord({ saved, object, reported, gossip }: RecordSources): NodeRecord {
   const description = object ? object.spec?.description : saved?.description;
   const product = reported ?? productOf(object) ?? saved?.product;
-  const hasLeft = gossip === undefined ? saved?.hasLeft : gossip === "left";
+  const hasLeft =
+    gossip === undefined ? (saved?.hasLeft ?? (object && isMarkedLeft(object))) : gossip === "left";
   return {
     ...(description && { description }),
     ...(product && Object.keys(product).length > 0 && { product }),

@@ -15,12 +15,14 @@ import type { Distribution, EtcdMemberStatus } from "@cluster-os/kubernetes";
 import type { Clock, Instant, Logger, Timeouts } from "@cluster-os/std";
 import type { AutopilotChange } from "./events.ts";
 import { outdatedNodes } from "../outdated.ts";
-import type { Roles } from "./roles-object.ts";
+import type { Roles, StoredMember } from "./roles-object.ts";
 
 /** Passes run every few seconds. After a longer gap than this, autopilot does not assume that the state stayed the same. */
 const STALE_AFTER_MS = 30_000;
 /** Zones and `spec.roles` seldom change, and reading them takes lists of all nodes. */
 const LIST_EVERY_MS = 30_000;
+
+export type GossipedNode = AutopilotSnapshot["nodes"][number] & { readonly isUnseen?: boolean };
 
 export interface AutopilotOptions {
   /** Returns the current policy. */
@@ -31,7 +33,7 @@ export interface AutopilotOptions {
   readonly isZoneAware: () => boolean;
   /** Returns etcd's members with their node names; empty while etcd is unreachable. */
   readonly etcdMembers: (signal: AbortSignal) => Promise<readonly EtcdMemberStatus[]>;
-  readonly nodes: () => AutopilotSnapshot["nodes"];
+  readonly nodes: () => readonly GossipedNode[];
   /** Returns the node ID for a node name; undefined if it is not a member. */
   readonly nodeIdOf: (name: string) => NodeId | undefined;
   /** The newest roles that this node's protocol knows. */
@@ -54,7 +56,7 @@ export interface AutopilotOptions {
 
 /** Access to the roles object and to node data, with this server's identity. */
 export interface RolesStore {
-  /** How long the results of {@link zones} and {@link workersOnly} are reused, in milliseconds. Default: 30 s, scaled. */
+  /** How long the results of {@link zones} and {@link members} are reused, in milliseconds. Default: 30 s, scaled. */
   readonly listEveryMs?: number | undefined;
   read(): Promise<Roles>;
   decide(roles: Omit<Roles, "pause">): Promise<boolean>;
@@ -64,8 +66,8 @@ export interface RolesStore {
   kubelets(): Promise<ReadonlyMap<string, string>>;
   /** The zones of the nodes that have one, by node name. */
   zones(): Promise<ReadonlyMap<string, string>>;
-  /** The names of the nodes whose `spec.roles` keeps them out of the control plane. */
-  workersOnly(): Promise<ReadonlySet<string>>;
+  /** What the ClusterNodes record, by node name. A node that was removed has no entry. */
+  members(): Promise<ReadonlyMap<string, StoredMember>>;
 }
 
 /** Autopilot's latest observation and plan. */
@@ -93,7 +95,7 @@ export class Autopilot {
   #view: AutopilotView | undefined;
   #observed: AutopilotObserved | undefined;
   #zones: { readonly at: Instant; readonly byName: ReadonlyMap<string, string> } | undefined;
-  #workersOnly: { readonly at: Instant; readonly names: ReadonlySet<string> } | undefined;
+  #stored: { readonly at: Instant; readonly byName: ReadonlyMap<string, StoredMember> } | undefined;
   /** etcd's members as observed in this pass. */
   #members: readonly EtcdMemberStatus[] = [];
 
@@ -128,8 +130,8 @@ export class Autopilot {
     const voters = await this.#voters(signal);
     const { epoch, servers, pause } = roles;
     const now = clock.now();
-    const withZones = await this.#withZones(this.#nodes(await store.retiring()), store, now);
-    const nodes = await this.#withOptOuts(withZones, store, now);
+    const members = await this.#withClusterNodes(this.#nodes(await store.retiring()), store, now);
+    const nodes = await this.#withZones(members, store, now);
     const blocker = pause ?? this.#options.blocker?.();
     const snapshot = { nodes, servers, epoch, voters, ...(blocker !== undefined && { pause: blocker }) };
     const observed = await this.#withKubelets(
@@ -158,7 +160,7 @@ export class Autopilot {
   }
 
   /** Returns the nodes with their retirement state. A node can announce its retirement, or an administrator can request it. */
-  #nodes(wanted: ReadonlyMap<string, Retiring>): AutopilotSnapshot["nodes"] {
+  #nodes(wanted: ReadonlyMap<string, Retiring>): readonly GossipedNode[] {
     return this.#options.nodes().map((node) => {
       const mode = wanted.get(nodeName(node.nodeId));
       if (mode === undefined) return node;
@@ -182,21 +184,23 @@ export class Autopilot {
     });
   }
 
-  /** The role `worker` without `server` has the same effect as `controlPlane: never` in the node's config file. */
-  async #withOptOuts(
-    nodes: AutopilotSnapshot["nodes"],
+  /**
+   * Drops the unseen nodes that have left or were removed. The role `worker` without `server` has the same effect as
+   * `controlPlane: never` in the node's config file.
+   */
+  async #withClusterNodes(
+    nodes: readonly GossipedNode[],
     store: RolesStore,
     now: Instant,
   ): Promise<AutopilotSnapshot["nodes"]> {
-    if (
-      this.#workersOnly === undefined ||
-      now - this.#workersOnly.at >= (store.listEveryMs ?? this.#listEveryMs)
-    )
-      this.#workersOnly = { at: now, names: await store.workersOnly() };
-    const { names } = this.#workersOnly;
-    return nodes.map((node) =>
-      names.has(nodeName(node.nodeId)) ? { ...node, limits: [...(node.limits ?? []), "opted-out"] } : node,
-    );
+    if (this.#stored === undefined || now - this.#stored.at >= (store.listEveryMs ?? this.#listEveryMs))
+      this.#stored = { at: now, byName: await store.members() };
+    const { byName } = this.#stored;
+    return nodes.flatMap(({ isUnseen, ...node }) => {
+      const stored = byName.get(nodeName(node.nodeId));
+      if (isUnseen && (!stored || stored.hasLeft)) return [];
+      return stored?.isWorkerOnly ? { ...node, limits: [...(node.limits ?? []), "opted-out"] } : node;
+    });
   }
 
   /** Adds kubelet versions, but only before a promotion: this lists all nodes, and a pass runs every two seconds. */

@@ -12,6 +12,7 @@ import { NodeId } from "@cluster-os/identity";
 import { RESOURCES, when, type ConfigMap, type KubeClient } from "@cluster-os/kube";
 import { z } from "zod";
 import { createOnce } from "../kube.ts";
+import { isMarkedLeft } from "../node-conditions.ts";
 import type { ServerWatches } from "../watches.ts";
 
 /** The set of control-plane nodes as stored in etcd. This is the source of truth; the signed records mirror it. */
@@ -24,6 +25,12 @@ export interface Roles {
   readonly cause?: string | undefined;
   /** The reason, if an administrator has paused autopilot. */
   readonly pause: string | undefined;
+}
+
+export interface StoredMember {
+  readonly hasLeft: boolean;
+  /** Whether its `spec.roles` keeps it out of the control plane. */
+  readonly isWorkerOnly: boolean;
 }
 
 const StoredRoles = z.object({
@@ -102,10 +109,15 @@ export class RolesObject {
     return new Map(zones.filter(([, zone]) => zone !== ""));
   }
 
-  /** The names of the nodes whose `spec.roles` keeps them out of the control plane. */
-  async workersOnly(): Promise<ReadonlySet<string>> {
+  /** Returns what the ClusterNodes record, by node name. */
+  async members(): Promise<ReadonlyMap<string, StoredMember>> {
     const items = await this.#watches.clusterNodes.list(this.#kube);
-    return new Set(items.filter(avoidsControlPlane).map(({ metadata }) => metadata.name));
+    return new Map(
+      items.map((node) => [
+        node.metadata.name,
+        { hasLeft: isMarkedLeft(node), isWorkerOnly: avoidsControlPlane(node) },
+      ]),
+    );
   }
 
   /** Writes the next roles epoch. Returns false if the object has changed since it was read. */
