@@ -22,6 +22,7 @@ const BATCH: Job = ["7_1", "RUNNING", "ada", "1:00:00", "1", "1", "train", "(nul
 const FRAGILE: Job = ["8", "RUNNING", "ada", "1:00:00", "1", "0", "once", "(null)"];
 const NOTEBOOK: Job = ["9", "RUNNING", "bob", "8:00:00", "1", "0", "jupyter", "jupyterhub-0123"];
 const LOAN: Job = ["10", "SUSPENDED", "root", "UNLIMITED", "1", "0", `pod-loan@${NODE}`, "pod"];
+const DOWN = Array.from({ length: 99 }, () => "down" as const);
 
 function clusterNode(
   name: string,
@@ -190,13 +191,35 @@ describe("drain with jobs and notebooks", () => {
     expect(server.ended).to.deep.equal(["scontrol requeue 7_1"]);
   });
 
-  it("does not take a silent slurmctld for an empty queue", async () => {
-    const { exitCode, stderr } = await new Server(
-      ...Array.from({ length: 99 }, () => "down" as const),
-    ).drain();
-    expect(exitCode).to.equal(1);
-    expect(stderr).to.include("must not be powered off yet: squeue failed: Unable to contact");
+  it("fails at once, and changes nothing, while slurmctld is down", async () => {
+    const server = new Server(...DOWN);
+    const { exitCode, stderr } = await server.drain();
+    expect([exitCode, server.ran, server.queues.length]).to.deep.equal([1, [], DOWN.length - 1]);
+    expect(stderr)
+      .to.include("cannot see its jobs: squeue failed: Unable to contact")
+      .and.include("--anyway");
   });
+
+  it("goes on with --anyway while slurmctld is down, and does not wait for it to move", async () => {
+    const server = new Server(...DOWN);
+    server.objects.set("/slurmclusters/default", { status: { replicas: NAMES.map((node) => ({ node })) } });
+    server.response = nodeStatus(1, {
+      controlPlane: { voters: [{ index: 1, name: FIRST, healthy: true }], learners: [] },
+    });
+    const { exitCode, stdout, stderr } = await server.drain("--anyway");
+    expect(stderr).to.include(`cannot see the jobs on ${NODE}`);
+    expect(stdout)
+      .to.match(/can be powered off, but .*any job/)
+      .and.not.include("runs no job");
+    expect(exitCode).to.equal(0);
+  });
+
+  for (const flags of ["", "--anyway"])
+    it(`does not take a slurmctld that falls silent during "drain ${flags}" for an empty queue`, async () => {
+      const { exitCode, stderr } = await new Server([BATCH], ...DOWN).drain(flags);
+      expect(exitCode).to.equal(1);
+      expect(stderr).to.include("must not be powered off yet: squeue failed: Unable to contact");
+    });
 
   it("stops when the node is uncordoned", async () => {
     const server = new Server([BATCH], [BATCH]);

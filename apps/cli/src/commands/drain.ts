@@ -9,6 +9,7 @@ import { HandOver } from "./drain/hand-over.ts";
 import { planSlurm, readyHubComponents } from "./drain/safety.ts";
 import { askConsent, clearWork } from "./drain/users.ts";
 import { waitUntilClear } from "./drain/waiting.ts";
+import type { Consent } from "./drain/work.ts";
 
 export const drain: Command = command({
   summary: "prepare a node for maintenance",
@@ -24,7 +25,8 @@ export const drain: Command = command({
   flags: {
     "--requeue": "do not wait for jobs: requeue them, so that they start again from the beginning",
     "--stop-notebooks": "stop notebooks without asking",
-    "--anyway": "demote the server even if no worker can replace it, which leaves fewer etcd voters",
+    "--anyway":
+      "go on while slurmctld is down, and demote a server even if no worker can replace it, which leaves fewer etcd voters",
     "--yes": "ask nothing: accept that stall, and wait for notebooks",
     "--end": "the same as `uncordon`",
   },
@@ -46,8 +48,8 @@ export const drain: Command = command({
     reportPatch(node, await cluster.setState(true, mayBeDemoted ? undefined : retiring), context);
     step(`${node} is cordoned`);
     await waitUntilClear(cluster, step, () => clearWork(cluster, consent));
-    step("it runs no job or notebook");
-    const outage = await moveServices(cluster, step, flags.anyway === true);
+    step(consent.mayIgnoreSlurm ? "it runs no notebook, but may run jobs" : "it runs no job or notebook");
+    const outage = await moveServices(cluster, step, flags.anyway === true, consent);
 
     if (mayBeDemoted) await cluster.setState(true, retiring);
     await waitUntilClear(cluster, step, handOver.check);
@@ -95,6 +97,7 @@ async function moveServices(
   cluster: DrainCluster,
   step: (what: string) => void,
   anyway: boolean,
+  { mayIgnoreSlurm }: Consent,
 ): Promise<string | undefined> {
   const { node } = cluster;
   const moving = readyHubComponents(await cluster.hubPods(), (name) => name === node);
@@ -104,11 +107,13 @@ async function moveServices(
   await waitUntilClear(cluster, step, async () => {
     const slurm = planSlurm(node, await cluster.slurm(), await cluster.nodes(), anyway);
     outage = slurm.outage;
-    if (slurm.wait !== undefined) return { reason: slurm.wait };
+    if (slurm.wait !== undefined && !mayIgnoreSlurm) return { reason: slurm.wait };
     const moved = readyHubComponents(await cluster.hubPods(), (name) => name !== node);
     return moving.every((one) => moved.includes(one))
       ? undefined
       : { reason: "JupyterHub is starting on another node" };
   });
-  return outage;
+  return mayIgnoreSlurm
+    ? "slurmctld did not respond, and any job that still runs there will be interrupted"
+    : outage;
 }

@@ -1,5 +1,4 @@
 /** What `drain` reads from and does to Kubernetes and SLURM. */
-import { randomUUID } from "node:crypto";
 import {
   ClusterNode,
   JUPYTERHUB_NAMESPACE,
@@ -21,7 +20,7 @@ import type { Host } from "../../cluster/hosts.ts";
 import { findServer, kubectlCommand } from "../../cluster/kubectl.ts";
 import { findSite, observe } from "../../cluster/site.ts";
 import { waitForApi } from "../../cluster/wait-for-api.ts";
-import { parseJobs, squeueCommand, type Pod, type Work } from "./work.ts";
+import { jobQuery, type Pod, type Work } from "./work.ts";
 
 const CLUSTER_NODES = resourceOfDefinition<ClusterNodeObject>(ClusterNode);
 const SLURM_CLUSTERS = resourceOfDefinition<SlurmClusterObject>(SlurmCluster);
@@ -77,9 +76,9 @@ export class DrainCluster {
     const unknown = `Node ${node} not found`;
     const shown = await this.#slurm(["scontrol", "--oneliner", "show", "node", node], unknown);
     if (shown.startsWith(unknown)) return none;
-    const separator = `|${randomUUID()}|`;
+    const { argv, parse } = jobQuery(this.context.rng, node);
     return {
-      jobs: parseJobs(await this.#slurm(squeueCommand(node, separator)), node, separator),
+      jobs: parse(await this.#slurm(argv)),
       isOpen: !/DRAIN|DOWN|FAIL/.test(/ State=(\S+)/.exec(shown)?.[1] ?? ""),
     };
   }

@@ -15,15 +15,22 @@ import {
 export interface WorkFlags {
   readonly requeue?: boolean;
   readonly "stop-notebooks"?: boolean;
+  readonly anyway?: boolean;
   readonly yes?: boolean;
 }
 
 /** Lists the node's work, and settles what may be ended. It changes nothing. */
 export async function askConsent(cluster: DrainCluster, flags: WorkFlags): Promise<Consent> {
   const { node, context } = cluster;
+  let mayIgnoreSlurm = false;
   const { jobs } = await cluster.jobs(await cluster.nodes()).catch((error: unknown) => {
     if (!(error instanceof CommandError)) throw error;
-    context.stderr.write(`Warning: cannot list the jobs yet: ${error.message}\n`);
+    if (flags.anyway !== true)
+      throw new CommandError(`${node} was not drained: cannot see its jobs: ${error.message}`, {
+        hint: `try again once ${context.program} status shows that SLURM works; --anyway goes on, but also demotes a server`,
+      });
+    context.stderr.write(`Warning: cannot see the jobs on ${node}, and going on: ${error.message}\n`);
+    mayIgnoreSlurm = true;
     return { jobs: [] };
   });
   const work = [...jobs, ...notebookPods(await cluster.hubPods(), node)].filter(({ isEnding }) => !isEnding);
@@ -41,6 +48,7 @@ export async function askConsent(cluster: DrainCluster, flags: WorkFlags): Promi
       hint: `ask the owners to stop them, or wait until they end: ${context.program} drain ${node} --yes`,
     });
   const consent: Consent = {
+    mayIgnoreSlurm,
     mayRequeue: flags.requeue === true,
     mayStop: ({ id }) => mayStopAll || (asks && notebooks.some((notebook) => notebook.id === id)),
   };
@@ -56,7 +64,10 @@ export async function clearWork(cluster: DrainCluster, consent: Consent): Promis
     throw new DrainRefusal(`${node} was uncordoned during the drain`, {
       hint: `${context.program} drain ${node}`,
     });
-  const { jobs, isOpen } = await cluster.jobs(nodes);
+  const { jobs, isOpen } = await cluster.jobs(nodes).catch((error: unknown) => {
+    if (!consent.mayIgnoreSlurm || !(error instanceof CommandError)) throw error;
+    return { jobs: [], isOpen: false };
+  });
   // A requeued job could start here again.
   if (isOpen) return { reason: "waiting for SLURM to drain it" };
   const work = [...jobs, ...notebookPods(await cluster.hubPods(), node)];

@@ -1,6 +1,7 @@
 /** Users' jobs and notebooks on a node, and what `drain` does with them. */
 import { JUPYTERHUB_NAMESPACE } from "@cluster-os/api";
 import type { KubeObject } from "@cluster-os/kube";
+import type { Rng } from "@cluster-os/std";
 import { renderTable } from "../../output/table.ts";
 
 export interface Work {
@@ -26,19 +27,28 @@ export interface Pod extends KubeObject {
 export interface Consent {
   readonly mayRequeue: boolean;
   readonly mayStop: (notebook: Work) => boolean;
+  /** Whether to go on without the list of jobs. Only if slurmctld was down from the start, because a cordon can move it. */
+  readonly mayIgnoreSlurm: boolean;
 }
 
 const FIELDS = ["JobArrayID", "State", "UserName", "TimeLeft", "BatchFlag", "Requeue", "Name", "Comment"];
 
-/** Users choose a job's name and comment, which may contain line breaks. So `separator` must be one that they cannot guess. */
-export function squeueCommand(node: string | undefined, separator: string): readonly string[] {
-  const format = FIELDS.map((field) => `${field}:${separator}`).join(",");
-  const selection = node === undefined ? "--states=RUNNING,SUSPENDED" : `--nodelist=${node}`;
-  return ["squeue", "--all", "--array", "--noheader", selection, `--Format=${format}`];
+export interface JobQuery {
+  readonly argv: readonly string[];
+  readonly parse: (output: string) => readonly Work[];
 }
 
-/** Parses the output of {@link squeueCommand}. It leaves out loans, which only stand for pods. */
-export function parseJobs(text: string, node: string | undefined, separator: string): readonly Work[] {
+/** Lists the jobs on a node, or all running jobs. It leaves out loans, which only stand for pods. */
+export function jobQuery(rng: Rng, node?: string): JobQuery {
+  // Users choose a job's name and comment, so they must not be able to guess this. squeue reads leading digits as a width.
+  const separator = `|${Buffer.from(rng.bytes(16)).toString("hex")}|`;
+  const format = FIELDS.map((field) => `${field}:${separator}`).join(",");
+  const selection = node === undefined ? "--states=RUNNING,SUSPENDED" : `--nodelist=${node}`;
+  const argv = ["squeue", "--all", "--array", "--noheader", selection, `--Format=${format}`];
+  return { argv, parse: (output) => parseJobs(output, node, separator) };
+}
+
+function parseJobs(text: string, node: string | undefined, separator: string): readonly Work[] {
   const cells = text.split(separator).map((cell) => cell.trim());
   const jobs: Work[] = [];
   for (let at = 0; at + FIELDS.length < cells.length; at += FIELDS.length) {
