@@ -996,6 +996,21 @@ spec:
                           - name
                           - bytes
                           - state
+                    diskProblems:
+                      description: The node's storage disks that are slow or flapping.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          disk:
+                            type: string
+                            description: Device, model, size and serial number of the disk.
+                          reason:
+                            type: string
+                            description: "Slow: its requests take too long. Flapping: its OSD keeps restarting."
+                        required:
+                          - disk
+                          - reason
                     ceph:
                       description: Ceph's installed version, and the daemons that must restart.
                       type: object

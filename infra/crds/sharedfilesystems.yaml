@@ -199,6 +199,25 @@ spec:
                       - stores
                       - okToStop
                       - holdsLastCopy
+                diskProblems:
+                  description: Storage disks that are slow or flapping.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      disk:
+                        type: string
+                        description: Device, model, size and serial number of the disk.
+                      reason:
+                        type: string
+                        description: "Slow: its requests take too long. Flapping: its OSD keeps restarting."
+                      node:
+                        type: string
+                        description: Node that has the disk.
+                    required:
+                      - disk
+                      - reason
+                      - node
                 conditions:
                   description: "Conditions: Ready, Redundant, NearFull, Healthy and DaemonsCurrent."
                   x-kubernetes-list-type: map

@@ -414,6 +414,12 @@ spec:
                   enum:
                     - Pool
                     - Fixed
+                storageCaches:
+                  description: "Scaled: each node reserves a sixteenth of its memory above 8 GiB, at most 4 GiB, for the caches of shared storage, unless `resources.memoryPercent` is set. A change applies to running jobs, and drains those nodes in turn. If absent, the current mode stays: Scaled in a new cluster, Minimal in an upgraded one."
+                  type: string
+                  enum:
+                    - Scaled
+                    - Minimal
                 jobConfinement:
                   description: "Whether each job is confined to the memory, cores and GPUs allocated to it. Nodes then also register their CPU topology and GPU types. A change drains all nodes and applies once no job runs. If absent, the current mode stays: Enabled in a new cluster, Disabled in one upgraded from 0.1.0."
                   type: string
@@ -880,6 +886,12 @@ spec:
                   enum:
                     - Pool
                     - Fixed
+                storageCaches:
+                  description: The mode of storage's caches in effect.
+                  type: string
+                  enum:
+                    - Scaled
+                    - Minimal
                 jobConfinement:
                   description: Whether each job is confined to its memory, cores and GPUs.
                   type: object

@@ -191,3 +191,23 @@ tests:
         exp_alerts:
           - exp_labels: { instance: b, severity: warning }
             exp_annotations: { summary: "b: last" }
+  - name: a disk that stays slow is named, and the alert ends after it
+    interval: 1m
+    input_series:
+      - series: 'cluster_os_storage_disk_problem{node="b",disk="/dev/sdb (WD20, serial X1)",reason="Slow"}'
+        values: 1x10 stale
+      - series: 'cluster_os_storage_disk_problem{node="c",disk="/dev/sda",reason="Slow"}'
+        values: 1x2 stale
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="StorageDiskUnhealthy"}', value: 1 }
+    alert_rule_test:
+      - alertname: StorageDiskUnhealthy
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { node: b, disk: "/dev/sdb (WD20, serial X1)", reason: Slow, severity: warning }
+            exp_annotations:
+              summary: "disk /dev/sdb (WD20, serial X1) of b is slow, which stalls shared storage; check its cables, or replace it"
+      - { alertname: StorageDiskUnhealthy, eval_time: 30m, exp_alerts: [] }

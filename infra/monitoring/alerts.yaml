@@ -137,6 +137,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "a storage disk of {{ $labels.node }} is down; check its cables, and run cluster-os doctor there{{ with printf `cluster_os_node_info{instance=%q}` $labels.node | query }} [{{ (first .).Labels.pc }}]{{ end }}"
+      - alert: StorageDiskUnhealthy
+        expr: max by (node, disk, reason) (cluster_os_storage_disk_problem) == 1 unless on () cluster_os_starting == 1
+        for: 5m
+        keep_firing_for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "disk {{ $labels.disk }} of {{ $labels.node }} is {{ $labels.reason | toLower }}, which stalls shared storage; check its cables, or replace it{{ with printf `cluster_os_node_info{instance=%q}` $labels.node | query }} [{{ (first .).Labels.pc }}]{{ end }}"
       - alert: StorageAlmostFull
         expr: max(cluster_os_storage_condition{condition="NearFull"}) == 1
         for: 5m

@@ -1,6 +1,7 @@
 import type { SharedFilesystemObject, StorageNodeStatus } from "@cluster-os/api";
 import type { HostFacts } from "../src/doctor/facts.ts";
-import { filesystem, MOUNTED } from "./storage-fixtures.ts";
+import { filesystem, MOUNTED, SLOW_DISK, withSlowDisk } from "./storage-fixtures.ts";
+import { NAMES } from "./support.ts";
 
 const storage = (object: SharedFilesystemObject | undefined, report: Partial<StorageNodeStatus> = {}) => ({
   storage: { filesystem: object, report: { ...MOUNTED, ...report } },
@@ -49,6 +50,16 @@ export const STORAGE_CASES: readonly { name: string; change: Partial<HostFacts>;
     name: "storage that is nearly full and lacks copies",
     change: storage(filesystem(3, {}, "NearFull", "Redundant")),
     expected: ["storage-near-full warning: 12Gi of 100Gi", "storage-degraded warning: details of Redundant"],
+  },
+  {
+    name: "a slow disk of another node",
+    change: storage(withSlowDisk(filesystem(3))),
+    expected: [`storage-disk warning: serial X1) of ${NAMES[1]} is slow`],
+  },
+  {
+    name: "this node's slow disk while the API is down",
+    change: storage(undefined, { diskProblems: [SLOW_DISK] }),
+    expected: ["storage-disk warning: serial X1) of this node is slow"],
   },
   {
     name: "damaged data",

@@ -10,6 +10,12 @@ export const MOUNTED: StorageNodeStatus = {
   home: { state: "Shared" },
 };
 
+export const SLOW_DISK = { disk: "/dev/sdb (WD20, 2 TB, serial X1)", reason: "Slow" };
+
+export function withSlowDisk(object: SharedFilesystemObject): SharedFilesystemObject {
+  return { ...object, status: { ...object.status, diskProblems: [{ node: NAMES[1], ...SLOW_DISK }] } };
+}
+
 /** A healthy file system on `count` nodes, each changed by `node`. `flipped` lists the conditions that have the opposite status. */
 export function filesystem(
   count: number,

@@ -1,6 +1,6 @@
 import { DoctorReport, OVERVIEW_PATH } from "@cluster-os/api";
 import { expect } from "chai";
-import { filesystem, MOUNTED } from "./storage-fixtures.ts";
+import { filesystem, MOUNTED, SLOW_DISK, withSlowDisk } from "./storage-fixtures.ts";
 import { clusterNodes, FakeLab, FakeMachine, NAMES, nodeStatus, type } from "./support.ts";
 
 const [FIRST, SECOND] = NAMES;
@@ -196,5 +196,14 @@ describe("doctor's advice", () => {
     expect(upgraded?.advice?.map(({ kind }) => kind)).to.deep.equal(["fixed-job-share"]);
     expect(fresh?.advice).to.equal(undefined);
     expect(upgraded?.findings).to.deep.equal(fresh?.findings);
+  });
+});
+
+describe("status with a slow disk", () => {
+  it("names the disk and its node, but not from an old report", async () => {
+    const slow = withSlowDisk(filesystem(3));
+    expect((await type("status", cluster(slow))).stdout).to.include(`${SLOW_DISK.disk} of ${SECOND} is slow`);
+    const old = { ...slow, status: { ...slow.status, observedAt: new Date(0).toISOString() } };
+    expect((await type("status", cluster(old))).stdout).not.to.include("is slow");
   });
 });

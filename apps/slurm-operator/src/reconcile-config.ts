@@ -24,7 +24,7 @@ import {
 import { planArchitectures } from "./plan/architectures.ts";
 import { withServices, type PlannedConfig } from "./plan/config.ts";
 import { planConfinement, type ConfinementPlan } from "./plan/confinement.ts";
-import { planSharing } from "./plan/sharing.ts";
+import { planSharing, planStorageCaches } from "./plan/sharing.ts";
 import { planSubmissionMode } from "./plan/submissions.ts";
 
 export interface ConfigResult {
@@ -55,6 +55,7 @@ export async function reconcileConfig(
   const written = Object.assign({}, cluster.spec, {
     jobConfinement: confinement.render,
     sharing: planSharing(spec.sharing, present, cluster.status),
+    storageCaches: planStorageCaches(spec.storageCaches, present, cluster.status),
   });
   let planned: PlannedConfig;
   try {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { readSlurmLease, type SlurmKeys } from "@cluster-os/api";
-import { sharingOf } from "@cluster-os/slurm";
+import { sharingOf, storageCachesOf } from "@cluster-os/slurm";
 import {
   CONTROLLER_LEASE,
   FIELD_MANAGER,
@@ -40,7 +40,12 @@ export async function updateStatus(
     isLongExpired: leaseMonitor.isLongExpired(clock.now()),
     ...("error" in planned
       ? { config: undefined, configError: planned.error }
-      : { ...planned, sharing: sharingOf(planned.config.files), configError: undefined }),
+      : {
+          ...planned,
+          sharing: sharingOf(planned.config.files),
+          storageCaches: storageCachesOf(planned.config.files),
+          configError: undefined,
+        }),
     keys,
     behind,
     confinement,

@@ -215,6 +215,7 @@ class Agent {
     );
     return {
       ...disk,
+      diskProblems: ceph?.diskMonitor.problems(),
       monitor: ceph?.monitor.state(),
       ceph: ceph?.upgrade.status(),
       mount: this.#mount(),

@@ -1,3 +1,4 @@
+import { storageCacheMib } from "@cluster-os/api";
 import type { Machine } from "@cluster-os/lab";
 import { expect } from "chai";
 import { clusterOs, kubectlJson, must } from "../../support/cluster-os.ts";
@@ -83,8 +84,9 @@ export function describeShare(machine: () => Machine, nodes: number): void {
     const before = memoryPercentOf((await slurmCluster()).spec);
     const name = await onMachine(machine().number, "hostname");
     const isApplied = async (percent = before): Promise<boolean> => {
-      const takenMib = (await memoryMax()) / MIB + (percent === undefined ? SYSTEM_MIB : 0);
       const { capacity, allocatable } = await resourcesOf(name);
+      const hostMib = SYSTEM_MIB + storageCacheMib(capacity.memoryMib);
+      const takenMib = (await memoryMax()) / MIB + (percent === undefined ? hostMib : 0);
       const limit = Number(await onMachine(machine().number, "sh", "-c", PODS_LIMIT)) / MIB;
       return (
         isNear(allocatable.memoryMib, capacity.memoryMib - takenMib - EVICTION_MIB) &&

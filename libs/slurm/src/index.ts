@@ -87,7 +87,7 @@ export {
   type Submission,
   type SubmissionMode,
 } from "./submissions/index.ts";
-export { sharingOf } from "./sharing.ts";
+export { sharingOf, storageCachesOf } from "./sharing.ts";
 export { signerOf } from "./signer.ts";
 export { signToken, type TokenClaims } from "./token.ts";
 export { rejectionReasonOf, trialFiles } from "./trial.ts";

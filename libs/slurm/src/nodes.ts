@@ -38,6 +38,8 @@ export interface SlurmNode {
   /** Roles that its `spec.roles` rules out, and for which it therefore reserves no memory. */
   readonly avoidsStorage?: boolean;
   readonly avoidsControlPlane?: boolean;
+  /** What it reserves for storage beyond STORAGE_MEMORY_MIB. */
+  readonly cacheMib?: number;
 }
 
 const KIB: Readonly<Record<string, number>> = { "": 1 / 1024, Ki: 1, Mi: 1024, Gi: 1024 ** 2, Ti: 1024 ** 3 };

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import {
   SLURM_CONTROLLER_ALIAS,
   SlurmClusterSpecSchema,
+  storageCacheMib,
   type SlurmClusterSpec,
   type SlurmConfig,
   type SlurmNodeSettings,
@@ -72,6 +73,7 @@ function filesOf(
     "slurm.conf": fill(SLURM_CONF, {
       cluster,
       isPooled: isPooled(spec),
+      scalesCaches: spec.storageCaches === "Scaled",
       clusterName: spec.clusterName,
       alias: SLURM_CONTROLLER_ALIAS,
       auth: AUTH[spec.auth],
@@ -98,7 +100,8 @@ function filesOf(
 
 /** Unconfined jobs are not bound to cores, so their share ignores the topology. */
 function shareIn({ topology, ...node }: SlurmNode, spec: SlurmClusterSpec): PooledShare {
-  const divided = { ...node, ...(isConfined(spec) && topology && { topology }) };
+  const cacheMib = spec.storageCaches === "Scaled" ? storageCacheMib(node.memoryMib) : 0;
+  const divided = { ...node, cacheMib, ...(isConfined(spec) && topology && { topology }) };
   return pooledShareOf(divided, spec) ?? shareOf(divided, spec.resources);
 }
 

@@ -46,7 +46,12 @@ const PODS_KEEP = { cpus: 1, memoryMib: 2048, memoryPercent: 75 };
  * at least one.
  */
 export function shareOf(
-  { cpus, memoryMib, topology }: Pick<SlurmNode, "cpus" | "memoryMib" | "topology">,
+  {
+    cpus,
+    memoryMib,
+    topology,
+    cacheMib = 0,
+  }: Pick<SlurmNode, "cpus" | "memoryMib" | "topology" | "cacheMib">,
   { cpuPercent, memoryPercent }: Omit<SlurmClusterSpec["resources"], "gpuPercent">,
 ): Share {
   const most = cpuPercent === undefined ? automaticCpus(cpus) : explicitCpus(cpus, cpuPercent);
@@ -54,7 +59,9 @@ export function shareOf(
   const { cpus: counted, occupied } = cores ?? { cpus: most, occupied: most };
   const milliCpus = reservedMilliCpus(cpus, occupied, cpuPercent !== undefined);
   const memory =
-    memoryPercent === undefined ? automaticMemory(memoryMib) : explicitMemory(memoryMib, memoryPercent);
+    memoryPercent === undefined
+      ? automaticMemory(memoryMib, cacheMib)
+      : explicitMemory(memoryMib, memoryPercent);
   const jobs = { cpus: counted, memoryMib: memory.jobs };
   const isExplicit = cpuPercent !== undefined && memoryPercent !== undefined;
   return {
@@ -81,8 +88,8 @@ function reservedMilliCpus(cpus: number, ofJobs: number, isExplicit: boolean): n
  * Splits memory, in MiB. On a small node the host's budget shrinks, because the kubelet rejects a control plane that does not
  * fit.
  */
-function automaticMemory(memoryMib: number): Split {
-  const host = SYSTEM.memoryMib + STORAGE.memoryMib;
+function automaticMemory(memoryMib: number, cacheMib: number): Split {
+  const host = SYSTEM.memoryMib + STORAGE.memoryMib + cacheMib;
   const left = memoryMib - host - CONTROL_PLANE.memoryMib;
   const most = Math.min(left * JOBS_FRACTION, left - Math.min(USER_PODS.memoryMib, left / 2));
   const jobs = atLeastOne(Math.floor(Math.max(most, Math.min(MIN_MEMORY_MIB, memoryMib / 4))));

@@ -9,3 +9,8 @@ export function isPooled({ sharing }: Pick<SlurmClusterSpec, "sharing">): boolea
 export function sharingOf(files: SlurmConfig["files"]): NonNullable<SlurmClusterSpec["sharing"]> {
   return /^# Sharing: Pool$/m.test(files["slurm.conf"] ?? "") ? "Pool" : "Fixed";
 }
+
+/** The mode of storage's caches in a rendered configuration. */
+export function storageCachesOf(files: SlurmConfig["files"]): NonNullable<SlurmClusterSpec["storageCaches"]> {
+  return /^# Storage caches: Scaled$/m.test(files["slurm.conf"] ?? "") ? "Scaled" : "Minimal";
+}

@@ -1,4 +1,5 @@
 import {
+  describeDiskProblem,
   findCondition,
   OPERATOR_NAME,
   WORKSPACE_OPERATOR_NAME,
@@ -70,9 +71,14 @@ function stateOf(ready: Condition | undefined): NonNullable<ServiceStates["hub"]
 }
 
 /** Writes can fail or hang although the file system is ready. */
-function storageProblems({ conditions = [], nodes = [] }: SharedFilesystemStatus = {}): ClusterProblem[] {
+function storageProblems(filesystem: SharedFilesystemStatus = {}): ClusterProblem[] {
+  const { conditions = [], nodes = [], diskProblems = [] } = filesystem;
   const canBeRedundant = nodes.filter(({ stores }) => stores).length > 1;
-  return conditions.flatMap(({ type, status, reason, message }) => {
+  const ofDisks = diskProblems.map((one) => ({
+    kind: "storage-disk",
+    message: describeDiskProblem(one, one.node),
+  }));
+  const ofConditions = conditions.flatMap(({ type, status, reason, message }) => {
     if (type === "NearFull" && reason === "Full")
       return { kind: "storage-full", message: `shared storage is full: ${message}` };
     if (type === "Healthy" && (status === "False" || STALLS.test(message)))
@@ -81,4 +87,5 @@ function storageProblems({ conditions = [], nodes = [] }: SharedFilesystemStatus
       return { kind: "storage-degraded", message: `shared files lack copies: ${message}` };
     return [];
   });
+  return [...ofDisks, ...ofConditions];
 }

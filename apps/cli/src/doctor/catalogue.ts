@@ -235,6 +235,12 @@ export const CATALOGUE = {
     means: "the loss of another node could make shared files unavailable, or lose them",
     remedy: "bring back the node that is down, or add a node; Ceph then restores the copies",
   },
+  "storage-disk": {
+    severity: "warning",
+    means: "every write waits for its slowest copy, so one bad disk delays all nodes",
+    remedy:
+      "check the disk's cables and `journalctl -k` on its node; if it stays, replace the disk, after `cluster-os storage remove-disk` if it is an added one",
+  },
   "storage-near-full": {
     severity: "warning",
     means: "writes to /home, /shared and volumes fail once the shared file system is full",

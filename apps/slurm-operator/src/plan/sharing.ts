@@ -1,5 +1,5 @@
 import type { SlurmClusterSpec, SlurmClusterStatus, SlurmConfig } from "@cluster-os/api";
-import { sharingOf } from "@cluster-os/slurm";
+import { sharingOf, storageCachesOf } from "@cluster-os/slurm";
 
 type Mode = NonNullable<SlurmClusterSpec["sharing"]>;
 
@@ -15,4 +15,14 @@ export function planSharing(
   if (desired !== undefined) return desired;
   if (published) return sharingOf(published.files);
   return status?.sharing ?? (status?.config ? "Fixed" : "Pool");
+}
+
+/** Like {@link planSharing}. In an upgraded cluster, a larger reserve would drain nodes and strand jobs that need all their memory. */
+export function planStorageCaches(
+  desired: SlurmClusterSpec["storageCaches"],
+  published: SlurmConfig | undefined,
+  status: SlurmClusterStatus | undefined,
+): NonNullable<SlurmClusterSpec["storageCaches"]> {
+  const current = published ? storageCachesOf(published.files) : status?.storageCaches;
+  return desired ?? current ?? (status?.config ? "Minimal" : "Scaled");
 }

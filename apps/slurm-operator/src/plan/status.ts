@@ -33,6 +33,7 @@ export interface StatusObserved {
   readonly accounting?: AccountingMode;
   readonly confinement?: ConfinementPlan | undefined;
   readonly sharing?: SlurmClusterStatus["sharing"];
+  readonly storageCaches?: SlurmClusterStatus["storageCaches"];
   readonly isMpiDirect?: boolean;
   readonly nowIso: string;
 }
@@ -55,6 +56,7 @@ const result = (status: ConditionResult["status"], reason: string, message: stri
 /** Computes the complete status from the observed state. Preserves the conditions' transition times. */
 export function planStatus(observed: StatusObserved): SlurmClusterStatus {
   const { before, generation, nodeInfos, lease, config, keys, nowIso, sharing = before?.sharing } = observed;
+  const { storageCaches = before?.storageCaches } = observed;
   const holder = nodeInfos.find(({ name }) => name === lease?.holder);
   const reported = holder?.slurm?.controller;
   const isCurrent = reported?.running === true && reported.epoch === lease?.epoch && !observed.isExpired;
@@ -83,6 +85,7 @@ export function planStatus(observed: StatusObserved): SlurmClusterStatus {
       },
     }),
     ...(sharing && { sharing }),
+    ...(storageCaches && { storageCaches }),
     ...(observed.isMpiDirect === true && { mpiNetwork: planMpiNetwork(members) }),
     ...withSwitchDrains(observed.confinement, drains, members),
     conditions: conditionsOf(observed, holder, isCurrent).reduce<Condition[]>(

@@ -12,13 +12,15 @@ import { followTakeover, readLostOsd, type TakeoverActions } from "../takeover/f
 import { prepareNode, writeConfiguration } from "./configuration.ts";
 import { unitOf } from "./daemon.ts";
 import { discardMarked } from "./discard.ts";
-import { disksDirectory } from "./disk-store.ts";
+import { DiskMonitor, type WatchedOsd } from "./disk-monitor.ts";
+import { diskLayout, disksDirectory } from "./disk-store.ts";
 import { Evictions } from "./evictions.ts";
 import { Leader } from "./leader.ts";
 import { Monitor } from "./monitor.ts";
 import { IDLE_MS, type CephNode } from "./node.ts";
 import { Osd } from "./osd.ts";
 import { Snapshots } from "./snapshots.ts";
+import { Tuning } from "./tuning.ts";
 import { Upgrade } from "./upgrade.ts";
 
 /** When storage is disabled, the daemons outlast the mounts by this much, so that all nodes can flush. */
@@ -39,6 +41,7 @@ export interface CephComponents {
   readonly monitor: Monitor;
   readonly osd: Osd;
   readonly disks: AddedDisks;
+  readonly diskMonitor: DiskMonitor;
   readonly leader: Leader;
   readonly upgrade: Upgrade;
   readonly mount: MountReconciler;
@@ -105,7 +108,27 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
     return RESYNC_MS;
   };
 
-  const snapshots = new Snapshots(node, () => (isMounted() ? leader.report() : undefined));
+  const snapshots = new Snapshots(
+    node,
+    () => (isMounted() ? leader.report() : undefined),
+    () => leader.canTrim(),
+  );
+  const diskMonitor = new DiskMonitor(node);
+  const tuning = new Tuning(node);
+  const localOsds = (): WatchedOsd[] =>
+    [
+      { layout: node.layout, state: osd.state() },
+      ...Object.entries(disks.states()).map(([uuid, state]) => ({
+        layout: diskLayout(node.layout, uuid),
+        state,
+      })),
+    ]
+      .filter(({ state }) => state !== "Stopped")
+      .map(({ layout, state }) => ({
+        directory: layout.data("osd"),
+        socket: layout.socket("osd"),
+        isUp: state === "Up",
+      }));
   const evictions = new Evictions(node, options.mountPoint);
   const mayEvict = (): boolean => isMounted() && monitor.state() === "InQuorum";
   const upgrade = new Upgrade(node);
@@ -122,6 +145,7 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
     monitor,
     osd,
     disks,
+    diskMonitor,
     leader,
     upgrade,
     mount,
@@ -143,6 +167,8 @@ export async function openCeph(node: CephNode, options: CephOptions): Promise<Ce
         triggers: [desiredChanged, directoryChanged(disksDirectory(roots), (file) => file.endsWith(".json"))],
         round: () => unlessDisabled(disks),
       },
+      { name: "disk-monitor", triggers: [], round: () => diskMonitor.reconcile(localOsds()) },
+      { name: "tuning", triggers: [], round: () => tuning.apply(localOsds().filter(({ isUp }) => isUp)) },
       {
         name: "discard",
         triggers: [directoryChanged(clustersDirectory(roots))],

@@ -38,9 +38,16 @@ export async function prepareNode(node: CephNode): Promise<void> {
 /** Writes ceph.conf and the node's client keys. */
 export async function writeConfiguration(node: CephNode, monitorAddresses: readonly string[]): Promise<void> {
   const { layout, timeouts } = node;
-  const { fsid, node: self, clientKey } = node.desired();
+  const { fsid, node: self, clientKey, caches } = node.desired();
   for (const client of [clientEntity(self.name), snapshotEntity(self.name)])
     await writeFileIfChanged(layout.keyring(client.name), renderKeyring(client, clientKey), { mode: 0o600 });
-  const conf = renderCephConf({ fsid, node: self, monitorAddresses, layout, patience: timeouts.scale });
+  const conf = renderCephConf({
+    fsid,
+    node: self,
+    monitorAddresses,
+    layout,
+    patience: timeouts.scale,
+    caches,
+  });
   await writeFileIfChanged(layout.conf, conf, { mode: 0o644 });
 }

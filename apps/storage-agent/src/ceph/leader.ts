@@ -1,6 +1,7 @@
 import { STORAGE_REPORT_MAX_AGE_MS, type StorageClusterReport } from "@cluster-os/api";
 import { RESYNC_MS } from "@cluster-os/reconcile/drivers";
 import {
+  canTrim,
   isLedBy,
   isOutdated,
   LAGGY_LIMIT_MS,
@@ -67,6 +68,10 @@ export class Leader {
     return isFresh && this.#isLeader() ? this.#last?.report : undefined;
   }
 
+  canTrim(): boolean {
+    return this.#last !== undefined && canTrim(this.#last.ceph);
+  }
+
   /** The last command that Ceph rejected, until it succeeds. */
   rejection(): string | undefined {
     return this.#isLeader() ? this.#rejection : undefined;
@@ -113,7 +118,12 @@ export class Leader {
       return BUSY_MS;
     }
     const now = clock.now();
-    const report = reportCluster(ceph, desired, new Date(clock.wallTime()).toISOString());
+    const report = reportCluster(
+      ceph,
+      desired,
+      new Date(clock.wallTime()).toISOString(),
+      this.#last?.report.nearFull,
+    );
     this.#last = { ceph, report, at: now };
     await this.#restartLaggy(send, ceph, now);
     const monitorsUnchangedForMs = this.#monitors.unchangedForMs(

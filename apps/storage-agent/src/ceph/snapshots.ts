@@ -14,10 +14,12 @@ const TIMEOUT_MS = 120_000;
 export class Snapshots {
   readonly #node: CephNode;
   readonly #report: () => StorageClusterReport | undefined;
+  readonly #canTrim: () => boolean;
   #last: { readonly inputs: string; readonly nextAt: number; readonly usedBytes?: number } | undefined;
 
-  constructor(node: CephNode, report: () => StorageClusterReport | undefined) {
+  constructor(node: CephNode, report: () => StorageClusterReport | undefined, canTrim: () => boolean) {
     this.#node = node;
+    this.#canTrim = canTrim;
     this.#report = report;
   }
 
@@ -43,6 +45,7 @@ export class Snapshots {
       snapshots,
       schedule,
       space,
+      canTrim: this.#canTrim(),
       usedBytesBefore: this.#last?.usedBytes,
       wallTime,
     });

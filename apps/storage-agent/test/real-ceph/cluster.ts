@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import {
   SHARED_FILESYSTEM_DEFAULTS,
   type SharedFilesystemStatus,
+  type StorageCaches,
   type StorageClusterReport,
   type StorageRecovery,
 } from "@cluster-os/api";
@@ -23,6 +24,7 @@ import { TestNode } from "./test-node.ts";
 export class Cluster {
   readonly testNodes: TestNode[] = [];
   spec = SHARED_FILESYSTEM_DEFAULTS;
+  caches: StorageCaches | undefined;
   isApiUp = true;
   acceptedTakeover: string | undefined;
   placement: Placement = { state: undefined, timers: NO_TIMERS };
@@ -102,7 +104,8 @@ export class Cluster {
       previous: this.status,
     });
     this.status = status;
-    for (const next of state ? nodeSpecsOf(state, spec, [], slot) : []) {
+    for (const planned of state ? nodeSpecsOf(state, spec, [], slot) : []) {
+      const next = { ...planned, ...(this.caches && { caches: this.caches }) };
       const { isOn, desired, report, roots } = this.testNodes.find(({ name }) => name === next.node.name)!;
       if (!isOn || isDeepStrictEqual(desired, next) || !mayReplaceDesired(desired, next, report?.fsid))
         continue;

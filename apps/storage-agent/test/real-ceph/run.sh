@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs SUITE (failover, recovery, files or upgrade) with Debian's Ceph, in namespaces without an uplink. It needs root, 16 GB of disk and some minutes.
+# Runs SUITE (failover, recovery, files, space or upgrade) with Debian's Ceph, in namespaces without an uplink. It needs root, 16 GB of disk and some minutes.
 # Usage: run.sh TREE EMPTY_DIRECTORY. TREE is the output of `tools/root-tree/build.sh --path`. ONLY selects tests by title.
 set -eu
 repository=$(realpath "$(dirname "$0")/../../../..")

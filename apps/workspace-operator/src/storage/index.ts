@@ -2,7 +2,7 @@ import { NAMESPACE, REVOKED_LABEL, ROLES_OBJECT, SHARED_FILESYSTEM_NAME } from "
 import { feed, RESOURCES } from "@cluster-os/kube";
 import type { WorkspaceContext } from "../context.ts";
 import { storageMetrics } from "./metrics.ts";
-import { StorageReconciler } from "./reconciler.ts";
+import { reservesCaches, StorageReconciler } from "./reconciler.ts";
 
 /** Adds the controller of the SharedFilesystem. */
 export function addStorageControllers(context: WorkspaceContext): void {
@@ -19,6 +19,11 @@ export function addStorageControllers(context: WorkspaceContext): void {
   const map = (): readonly string[] => [SHARED_FILESYSTEM_NAME];
   feed(context.sharedFilesystems, controller, { map });
   feed(context.clusterNodes, controller, { map });
+  feed(context.slurmClusters, controller, {
+    map,
+    when: (change) =>
+      change.kind !== "updated" || reservesCaches(change.object) !== reservesCaches(change.previous),
+  });
   feed(revocations, controller, { map });
   feed(roles, controller, { map });
   for (const observable of storageMetrics(() => reconciler.latest)) context.metrics.show(observable);

@@ -55,6 +55,12 @@ export function storageMetrics(latest: () => StorageSummary | undefined): readon
     gauge("disabled", "1 while spec.disabled is set.", [], ({ status }) => [
       { value: Number(findCondition(status.conditions, "Ready")?.reason === "Disabled") },
     ]),
+    gauge(
+      "disk_problem",
+      "1 for each disk that is Slow or Flapping.",
+      ["node", "disk", "reason"],
+      ({ status }) => (status.diskProblems ?? []).map((labels) => ({ labels, value: 1 })),
+    ),
     gauge("osd_up", "1 where all OSDs of a node are running.", ["node"], ({ cluster }) =>
       [...Map.groupBy(cluster?.osds ?? [], ({ node }) => node)].map(([node, osds]) => ({
         labels: { node },

@@ -6,6 +6,8 @@ import {
   REVOKED_LABEL,
   SHARED_FILESYSTEM_API_VERSION,
   SHARED_FILESYSTEM_NAME,
+  SLURM_CLUSTER_NAME,
+  SlurmClusterSpecSchema,
   SharedFilesystem,
   SharedFilesystemSpec,
   STORAGE_REPORT_MAX_AGE_MS,
@@ -13,6 +15,7 @@ import {
   STORAGE_TAKEOVER_ANNOTATION,
   type SharedFilesystemObject,
   type SharedFilesystemStatus,
+  type SlurmClusterObject,
 } from "@cluster-os/api";
 import { resourceOfDefinition, when, type ConfigMap, type Store } from "@cluster-os/kube";
 import { again, DONE, type Outcome } from "@cluster-os/reconcile";
@@ -20,6 +23,7 @@ import {
   newestReport,
   NO_TIMERS,
   nodeSpecsOf,
+  withCaches,
   planFilesystemStatus,
   planPlacement,
   statusEvents,
@@ -116,7 +120,9 @@ export class StorageReconciler {
       pause: this.#roles.list()[0]?.metadata.annotations?.[AUTOPILOT_PAUSE_ANNOTATION],
     });
     const servers = nodes.filter(({ isServer }) => isServer).map(({ name }) => name);
-    if (state) await this.#secrets.applyNodeSpecs(nodeSpecsOf(state, spec, servers, slot), signal);
+    const isReserved = reservesCaches(this.#context.slurmClusters.store.get(SLURM_CLUSTER_NAME));
+    const specs = state && nodeSpecsOf(state, spec, servers, slot);
+    if (specs) await this.#secrets.applyNodeSpecs(isReserved ? withCaches(specs, nodes) : specs, signal);
     await this.#secrets.requestRecovery(recoverFrom, signal);
     this.latest = summary;
     await this.#writeStatus(filesystem, this.latest.status, signal);
@@ -185,4 +191,10 @@ export class StorageReconciler {
       note: event.note.slice(0, 1000),
     });
   }
+}
+
+/** With a percentage of memory for jobs, nodes reserve nothing. */
+export function reservesCaches(slurm: SlurmClusterObject | undefined): boolean {
+  const { memoryPercent } = SlurmClusterSpecSchema.safeParse(slurm?.spec ?? {}).data?.resources ?? {};
+  return slurm?.status?.storageCaches === "Scaled" && memoryPercent === undefined;
 }

@@ -127,6 +127,38 @@ describe("the storage controller on an API server in memory", function () {
     expect(await metrics.registry.metrics()).to.include(`cluster_os_storage_capacity_bytes ${2 ** 31}`);
   });
 
+  it("names a slow disk in the status and a metric, while its node reports it", async () => {
+    const problem = { disk: "/dev/sdb (WD20, 2 TB, serial X1)", reason: "Slow" };
+    const report = (storage: object) =>
+      fake.world.mergePatch("clusternodes", "n-b", { status: { storage } }, { subresource: "status" });
+    report({ diskProblems: [problem] });
+    await until("the disk", () => filesystem()?.status?.diskProblems);
+    expect(filesystem()?.status?.diskProblems).to.deep.equal([{ node: "n-b", ...problem }]);
+    expect(await metrics.registry.metrics()).to.include(
+      `cluster_os_storage_disk_problem{node="n-b",disk="${problem.disk}",reason="Slow"} 1`,
+    );
+    report({ stale: true });
+    await until("no disk", () => !filesystem()?.status?.diskProblems);
+    expect(await metrics.registry.metrics()).not.to.include("cluster_os_storage_disk_problem{");
+    report({ stale: null, diskProblems: null });
+  });
+
+  it("gives Ceph larger caches only while SLURM reserves them", async () => {
+    const capabilities = { memory: "32Gi" };
+    for (const name of NAMES)
+      fake.world.mergePatch("clusternodes", name, { status: { capabilities } }, { subresource: "status" });
+    expect(specOf("n-a")).not.to.have.property("caches");
+    const type = { apiVersion: "cluster-os.dev/v1alpha1", kind: "SlurmCluster" };
+    fake.world.create("slurmclusters", {
+      ...type,
+      metadata: { name: "default" },
+      status: { storageCaches: "Scaled" },
+    });
+    await until("the caches", () => specOf("n-a")?.caches?.mdsMib === 768);
+    fake.world.mergePatch("slurmclusters", "default", { spec: { resources: { memoryPercent: 75 } } });
+    await until("the smallest caches", () => !specOf("n-a")?.caches);
+  });
+
   it("lets one node restart an outdated daemon, unless autopilot is paused", async () => {
     const restart = { unit: "cluster-os-ceph-mon.service", installed: "18.2.8-1" };
     const report = (name: string, outdated: unknown[]) => {

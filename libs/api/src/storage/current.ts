@@ -22,7 +22,11 @@ export function currentStorageStatus(
     ...condition,
     ...correction(condition, status, evidence),
   }));
-  return { ...status, conditions };
+  const isCurrent = conditions.every(({ type, status }) => type !== "Ready" || status !== "Unknown");
+  const diskProblems = status.diskProblems?.filter(
+    ({ node }) => isCurrent && !evidence.failed.includes(node),
+  );
+  return { ...status, conditions, ...(diskProblems && { diskProblems }) };
 }
 
 function correction(

@@ -20,3 +20,14 @@ export const AddedDiskStatus = AddedDisk.omit({ remove: true }).extend({
   state: z.string().describe("New, Starting, Up, Down, Missing, Failed, Removing or Stopped."),
 });
 export type AddedDiskStatus = z.infer<typeof AddedDiskStatus>;
+
+export const DiskProblem = z.object({
+  disk: z.string().describe("Device, model, size and serial number of the disk."),
+  reason: z.string().describe("Slow: its requests take too long. Flapping: its OSD keeps restarting."),
+});
+export type DiskProblem = z.infer<typeof DiskProblem>;
+
+export function describeDiskProblem({ disk, reason }: DiskProblem, node: string): string {
+  const problem = reason === "Slow" ? "is slow" : "keeps stopping";
+  return `the disk ${disk} of ${node} ${problem}, which stalls shared storage`;
+}

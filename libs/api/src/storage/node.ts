@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { DirectoriesStatus, HomeStatus } from "./directories.ts";
-import { AddedDiskStatus } from "./disks.ts";
+import { AddedDiskStatus, DiskProblem } from "./disks.ts";
 import { CephBinariesStatus, DaemonRestart } from "./binaries.ts";
 import { FileSnapshotSchedule } from "./snapshots.ts";
 
@@ -43,6 +43,14 @@ export const StorageTakeover = z.object({
 });
 export type StorageTakeover = z.infer<typeof StorageTakeover>;
 
+/** The size of the metadata server's cache and of each OSD's, and the length of each placement group's log. */
+export const StorageCaches = z.object({
+  mdsMib: z.int().min(1),
+  osdMib: z.int().min(1),
+  logEntries: z.int().min(1),
+});
+export type StorageCaches = z.infer<typeof StorageCaches>;
+
 /** The desired state of storage on one node. It contains keys. */
 export const StorageNodeSpec = z.object({
   version: z.literal(1),
@@ -69,6 +77,8 @@ export const StorageNodeSpec = z.object({
   snapshots: FileSnapshotSchedule.optional(),
   /** Monitors only. The nodes on which root may create and remove snapshots. */
   snapshotNodes: z.array(NodeName).optional(),
+  /** Absent: the smallest sizes. */
+  caches: StorageCaches.optional(),
   /** At most one node has it. */
   restart: DaemonRestart.optional(),
 });
@@ -151,6 +161,10 @@ export const StorageNodeStatus = z.object({
     .optional()
     .describe("The node's Ceph storage daemon (OSD). Absent if it has none."),
   disks: z.array(AddedDiskStatus).optional().describe("Disks added with `cluster-os storage add-disk`."),
+  diskProblems: z
+    .array(DiskProblem)
+    .optional()
+    .describe("The node's storage disks that are slow or flapping."),
   ceph: CephBinariesStatus.optional().describe(
     "Ceph's installed version, and the daemons that must restart.",
   ),

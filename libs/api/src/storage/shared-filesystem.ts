@@ -6,6 +6,7 @@ import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
 import { patternString } from "../resources/rules.ts";
 import { NodeLabelSelector } from "../slurm/schema/partition.ts";
+import { DiskProblem } from "./disks.ts";
 import { SHARED_FILESYSTEM_NAME } from "./names.ts";
 import { StorageSize } from "./size.ts";
 import { FileSnapshotSchedule } from "./snapshots.ts";
@@ -90,6 +91,10 @@ export const SharedFilesystemStatus = z
       format: "date-time",
     }),
     nodes: listMap(NodeEntry, ["name"], 256, "Nodes that store data, run a monitor or need attention."),
+    diskProblems: z
+      .array(DiskProblem.extend({ node: z.string().describe("Node that has the disk.") }))
+      .optional()
+      .describe("Storage disks that are slow or flapping."),
     conditions: listMap(
       Condition,
       ["type"],

@@ -3,6 +3,9 @@ export const SLURM_CONF = `# Rendered by slurm-operator from SlurmCluster <%= cl
 <% if (isPooled) { -%>
 # Sharing: Pool
 <% } -%>
+<% if (scalesCaches) { -%>
+# Storage caches: Scaled
+<% } -%>
 ClusterName=<%= clusterName %>
 SlurmctldHost=<%= alias %>
 SlurmUser=slurm

@@ -22,6 +22,21 @@ describe("a node in the pool", () => {
     expect(8192 - settings({ avoidsControlPlane: true, avoidsStorage: true }).memoryMib).to.equal(1476);
   });
 
+  it("reserves memory for storage's caches above 8 GiB, also in a fixed split", () => {
+    const cost = (change: Partial<SlurmNode>, sharing = "Pool") => {
+      const [before, after] = [{}, { storageCaches: "Scaled" }].map((spec) =>
+        settings(change, { sharing, ...spec }),
+      );
+      const hostMib = ({ reserved, memoryMib }: typeof before & object) => reserved!.memoryMib - memoryMib;
+      return hostMib(after!) - hostMib(before!);
+    };
+    for (const sharing of ["Pool", "Fixed"])
+      expect([8, 16, 512].map((gib) => cost({ memoryMib: gib * 1024 }, sharing))).to.deep.equal([
+        0, 512, 4096,
+      ]);
+    expect(cost({ memoryMib: 65_536, avoidsStorage: true })).to.equal(0);
+  });
+
   it("accounts for every MiB once", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1024, max: 4_000_000 }), (total) => {

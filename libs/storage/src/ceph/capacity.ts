@@ -1,6 +1,9 @@
 /** How much a set of disks can hold, given that each replica of a file is on a different host. */
 
 export const MAX_REPLICAS = 3;
+export const METADATA_PGS = 8;
+/** NearFull appears this far below the full ratio. */
+export const NEAR_FULL_GAP = 0.1;
 const MIN_DATA_PGS = 32;
 const PG_REPLICAS_PER_OSD = 64;
 /** Ceph takes seconds to notice a full OSD, and an OSD that really fills up crashes. */

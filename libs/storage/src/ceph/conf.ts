@@ -1,4 +1,6 @@
+import type { StorageCaches } from "@cluster-os/api";
 import { Timeouts } from "@cluster-os/std";
+import { SMALLEST_CACHES } from "./caches.ts";
 import { daemonName, MONITOR_PORT } from "./entities.ts";
 import type { CephLayout } from "./layout.ts";
 
@@ -9,6 +11,7 @@ export interface CephConfInput {
   readonly layout: CephLayout;
   /** The timeout scale. It multiplies the times after which an unresponsive daemon counts as dead. */
   readonly patience: number;
+  readonly caches?: StorageCaches | undefined;
 }
 
 /** By default, these subsystems keep a debug entry in memory for every heartbeat, and each entry wakes the log thread. */
@@ -20,7 +23,8 @@ export function monitorHosts(addresses: readonly string[]): string {
 }
 
 /** ceph.conf for a small node that also runs jobs. Every daemon listens on the mesh address only. */
-export function renderCephConf({ fsid, node, monitorAddresses, layout, patience }: CephConfInput): string {
+export function renderCephConf(input: CephConfInput): string {
+  const { fsid, node, monitorAddresses, layout, patience, caches = SMALLEST_CACHES } = input;
   const timeouts = new Timeouts(patience);
   /** A period that is shortened for quick failover. It grows with the scale, up to Ceph's default. */
   const period = (seconds: number, cephDefault: number): number =>
@@ -112,7 +116,7 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       mds_data: layout.data("mds"),
       keyring: `${layout.data("mds")}/keyring`,
       admin_socket: layout.socket("mds"),
-      mds_cache_memory_limit: "256M",
+      mds_cache_memory_limit: `${caches.mdsMib}M`,
     },
     osd: {
       public_addr: node.address,
@@ -123,6 +127,7 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       crush_location: `root=default host=${daemonName(node.name)}`,
       osd_scrub_auto_repair: true,
       osd_op_queue: "wpq",
+      // storage-agent raises it while clients wait.
       osd_recovery_sleep_hdd: 0,
       osd_delete_sleep_hdd: 0.1,
       // With the default, 5 s after every two objects, removing a snapshot frees space far more slowly than writers use it.
@@ -130,13 +135,13 @@ export function renderCephConf({ fsid, node, monitorAddresses, layout, patience 
       // The default, 500 MiB of queued writes, is more than a small node has to spare.
       osd_client_message_size_cap: "64M",
       bluestore_cache_autotune: false,
-      bluestore_cache_size: "128M",
+      bluestore_cache_size: `${caches.osdMib}M`,
       // RocksDB's write buffers are not part of that cache. They grow with its log, by default to 1 GiB.
       bluestore_rocksdb_options_annex: `"max_total_wal_size=${64 * 2 ** 20}"`,
       // The default wakes a thread 20 times a second. The caches have a fixed size, and are trimmed on every insertion anyway.
       bluestore_cache_trim_interval: 1,
       osd_min_pg_log_entries: 100,
-      osd_max_pg_log_entries: 500,
+      osd_max_pg_log_entries: caches.logEntries,
       osd_pg_log_dups_tracked: 500,
     },
     client: {

@@ -1,5 +1,7 @@
+export * from "./caches.ts";
 export * from "./capacity.ts";
 export * from "./conf.ts";
+export * from "./disk-health.ts";
 export * from "./entities.ts";
 export * from "./eviction.ts";
 export * from "./health.ts";
@@ -16,7 +18,9 @@ export * from "./plan-osds.ts";
 export * from "./plan-pools.ts";
 export * from "./plan-snapshots.ts";
 export * from "./plan.ts";
+export * from "./recovery-pause.ts";
 export * from "./report.ts";
 export * from "./repair.ts";
+export { canTrim } from "./space.ts";
 export * from "./takeover.ts";
 export * from "./upgrade.ts";

@@ -74,6 +74,8 @@ export const OsdTree = z.object({
       children: z.array(z.number()).default([]),
       /** The usable size of an OSD in TiB. */
       crush_weight: z.number().optional(),
+      /** "hdd" or "ssd", as an OSD found its disk when it first started. */
+      device_class: z.string().optional(),
     }),
   ),
 });

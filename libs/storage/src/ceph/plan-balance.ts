@@ -1,5 +1,7 @@
 /** Spreads the data over disks of any sizes. The weights give every placement group its copies, and the moves use the space. */
 import { hostLimit, hostSizes, pgQuotas } from "./capacity.ts";
+import { METADATA_POOL } from "./entities.ts";
+import { metadataDisks } from "./metadata-disks.ts";
 import { isOutgoing, placedOsds, type OsdView, type PlacedOsd } from "./osds.ts";
 import { cephCommand, type CephCommand, type CephSnapshot, type OsdDump } from "./output.ts";
 import { replicaGoal } from "./plan-pools.ts";
@@ -80,12 +82,18 @@ function planMoves(
     const ids = ceph.osdMap.pg_upmap?.find((entry) => entry.pgid === pgid)?.osds ?? up;
     return { pgid, osds: ids.flatMap((id) => osds.filter((osd) => osd.id === id)) };
   });
-  if (groups.length !== pool.pg_num_target || groups.some((group) => group.osds.length !== pool.size))
+  const targets = pool.pool_name === METADATA_POOL ? metadataDisks(ceph, pool, osds) : osds;
+  if (
+    !targets ||
+    groups.length !== pool.pg_num_target ||
+    groups.some((group) => group.osds.length !== pool.size)
+  )
     return [];
+  const quotas = new Map(pgQuotas(targets, pool.size, groups.length).map(({ disk, pgs }) => [disk, pgs]));
   const surplus = new Map(
-    pgQuotas(osds, pool.size, groups.length).map(({ disk, pgs }) => [
-      disk,
-      groups.filter((group) => group.osds.includes(disk)).length - pgs,
+    osds.map((osd) => [
+      osd,
+      groups.filter((group) => group.osds.includes(osd)).length - (quotas.get(osd) ?? 0),
     ]),
   );
   const surplusOf = (osd: PlacedOsd): number => surplus.get(osd) ?? 0;

@@ -1,14 +1,20 @@
 import { CEPH_FILESYSTEM_NAME } from "@cluster-os/api";
 import { Timeouts } from "@cluster-os/std";
-import { clusterFullRatio, dataFits, dataPgsFor, MAX_REPLICAS } from "./capacity.ts";
+import {
+  clusterFullRatio,
+  dataFits,
+  dataPgsFor,
+  MAX_REPLICAS,
+  METADATA_PGS,
+  NEAR_FULL_GAP,
+} from "./capacity.ts";
 import { DATA_POOL, METADATA_POOL } from "./entities.ts";
 import { filesystemOf, isClean, pgIs } from "./health.ts";
 import { isOutgoing, placedOsds, type OsdView } from "./osds.ts";
 import { cephCommand, type CephCommand, type CephSnapshot } from "./output.ts";
-import { dataPoolOf, hasRoomOn, storedBytes } from "./space.ts";
+import { dataPoolOf, hasRoomOn, loadOf, storedBytes } from "./space.ts";
 
-const METADATA_PGS = 8;
-const NEAR_FULL_GAP = 0.1;
+const BACKFILL_FULL_GAP = 0.03;
 /** Ceph stops copying data to an OSD at about this part of the capacity. */
 const BACKFILL_LOAD = 0.95;
 
@@ -57,18 +63,21 @@ function fullRatioGoal(ceph: CephSnapshot, osds: readonly OsdView[]): number {
   if (pool === undefined) return goal;
   const loads = osds
     .filter((osd) => osd.up || (osd.in && osd.hasStarted))
-    .map((osd) => ceph.usage?.find(({ id, kb }) => id === osd.id && kb > 0))
-    .map((usage) => (usage ? usage.kb_used / usage.kb : 1));
+    .map(({ id }) => loadOf(ceph, id) ?? 1);
   const floor = Math.ceil(100 * Math.max(...loads)) / 100 + NEAR_FULL_GAP;
   return Math.max(goal, Math.min(ceph.osdMap.full_ratio, floor));
 }
 
+/**
+ * While Ceph flags a pool as nearfull, the kernel's client makes every write synchronous. An OSD has only its highest flag, so with
+ * the ratio of backfillfull, that one is never set.
+ */
 function planRatios(ceph: CephSnapshot, osds: readonly OsdView[]): CephCommand[] {
   const { osdMap } = ceph;
   const full = fullRatioGoal(ceph, osds);
   const ratios = [
-    ["osd set-nearfull-ratio", osdMap.nearfull_ratio, full - NEAR_FULL_GAP],
-    ["osd set-backfillfull-ratio", osdMap.backfillfull_ratio, full - 0.03],
+    ["osd set-nearfull-ratio", osdMap.nearfull_ratio, full - BACKFILL_FULL_GAP],
+    ["osd set-backfillfull-ratio", osdMap.backfillfull_ratio, full - BACKFILL_FULL_GAP],
     ["osd set-full-ratio", osdMap.full_ratio, full],
   ] as const;
   return ratios

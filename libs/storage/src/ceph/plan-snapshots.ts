@@ -23,6 +23,8 @@ export interface SnapshotInput {
   readonly snapshots: readonly FileSnapshot[];
   readonly schedule: FileSnapshotSchedule | undefined;
   readonly space: Pick<StorageClusterReport, "nearFull" | "full" | "usedBytes">;
+  /** False while a removal would free nothing. */
+  readonly canTrim?: boolean;
   /** The usage at the previous step, if space was already short then. */
   readonly usedBytesBefore: number | undefined;
   readonly wallTime: number;
@@ -63,8 +65,13 @@ export function planSnapshots(input: SnapshotInput): SnapshotPlan {
 }
 
 /** Ceph does not report what a snapshot holds, and frees it in the background, so each step waits until usage stops falling. */
-function toFreeSpace({ snapshots, space, usedBytesBefore = 0 }: SnapshotInput): readonly FileSnapshot[] {
-  if (usedBytesBefore - space.usedBytes > FREED_BYTES) return [];
+function toFreeSpace({
+  snapshots,
+  space,
+  canTrim = true,
+  usedBytesBefore = 0,
+}: SnapshotInput): readonly FileSnapshot[] {
+  if (!canTrim || usedBytesBefore - space.usedBytes > FREED_BYTES) return [];
   const unused = snapshots.filter(({ kind }) => kind !== "backup");
   if (!space.full) return unused.slice(0, 1);
   return unused.length > 0 ? unused.slice(0, Math.ceil(unused.length / 2)) : snapshots;

@@ -6,12 +6,13 @@ import type { CephSnapshot } from "./output.ts";
 import { withdrawnKeys } from "./plan-keys.ts";
 import { EXPECTED_HEALTH_CHECK } from "./plan.ts";
 import { isDamaged } from "./repair.ts";
-import { remainingBytes } from "./space.ts";
+import { fullness, remainingBytes } from "./space.ts";
 
 export function reportCluster(
   ceph: CephSnapshot,
   desired: StorageNodeSpec,
   observedAt: string,
+  wasNearFull = false,
 ): StorageClusterReport {
   const members = desired.members ?? [];
   const osds = viewOsds(ceph, members);
@@ -21,8 +22,6 @@ export function reportCluster(
   const worst = ["HEALTH_ERR", "HEALTH_WARN"].find((level) =>
     checks.some(({ severity }) => severity === level),
   );
-  const hasOsd = (...flags: string[]): boolean =>
-    ceph.osdMap.osds.some(({ state }) => flags.some((flag) => state.includes(flag)));
   const replicas = ceph.osdMap.pools.find(({ pool_name }) => pool_name === DATA_POOL)?.size ?? 0;
   const usedBytes = ceph.df.pools.reduce((sum, { stats }) => sum + stats.stored, 0);
   const freeBytes = remainingBytes(ceph);
@@ -41,8 +40,7 @@ export function reportCluster(
     usedBytes: Math.round(usedBytes),
     replicas,
     redundant: replicas >= 2 && isClean(ceph) && hasAllReplicas,
-    nearFull: hasOsd("nearfull", "backfillfull", "full"),
-    full: hasOsd("full"),
+    ...fullness(ceph, wasNearFull),
     quorum: ceph.status.quorum_names,
     osds: osds.flatMap(({ node, uuid, id, up, in: isIn }) => {
       if (node === undefined) return [];

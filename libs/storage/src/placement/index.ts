@@ -1,5 +1,5 @@
 export { storageNodeOf, type StorageNode } from "./node.ts";
-export { mayReplaceDesired, nodeSpecsOf } from "./node-specs.ts";
+export { mayReplaceDesired, nodeSpecsOf, withCaches } from "./node-specs.ts";
 export { newestReport } from "./observations.ts";
 export type { Placement, PlacementEvent, PlacementInput, PlacementWait } from "./placement.ts";
 export { planPlacement } from "./plan.ts";

@@ -1,9 +1,12 @@
 import {
   storageBytes,
+  storageCacheMib,
   type DaemonRestart,
   type SharedFilesystemSpec,
   type StorageNodeSpec,
 } from "@cluster-os/api";
+import { planCaches, type CacheBudget } from "../ceph/caches.ts";
+import type { StorageNode } from "./node.ts";
 import { actsAsMonitor, type PlacementState } from "./state.ts";
 
 /** The desired state of every member that has a client key, monitors first. Only monitors see the keys of others. */
@@ -48,6 +51,22 @@ export function nodeSpecsOf(
     },
   );
   return specs.toSorted((left, right) => Number(!left.members) - Number(!right.members));
+}
+
+/** For a cluster whose nodes reserve {@link storageCacheMib}. A node that is not selected may not reserve it. */
+export function withCaches(
+  specs: readonly StorageNodeSpec[],
+  nodes: readonly StorageNode[],
+): readonly StorageNodeSpec[] {
+  const budgetOf = (spec: StorageNodeSpec): CacheBudget => {
+    const node = nodes.find(({ name }) => name === spec.node.name);
+    const reservedMib = node?.isSelected ? storageCacheMib(node.memoryBytes / 2 ** 20) : 0;
+    return { reservedMib, addedDisks: node?.storage?.disks?.length ?? 0 };
+  };
+  const storing = specs.filter(({ osd }) => osd).map(budgetOf);
+  return specs.map((spec) =>
+    spec.osd || spec.members ? { ...spec, caches: planCaches(budgetOf(spec), storing) } : spec,
+  );
 }
 
 /** Whether a node replaces its stored desired state. `dataFsid` is that of the Ceph data on its disks. */

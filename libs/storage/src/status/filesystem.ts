@@ -78,8 +78,12 @@ export function planFilesystemStatus(observed: FilesystemObserved): {
   );
   const isCurrent = state !== undefined && newestReport(state, nodes, wallTime)?.isRecent === true;
   const hasUserFiles = userFiles(observed, cluster !== undefined && isCurrent);
+  const diskProblems = nodes
+    .filter(({ isUp, storage }) => isUp && !storage?.stale)
+    .flatMap(({ name, storage }) => (storage?.diskProblems ?? []).map((one) => ({ node: name, ...one })));
   const status = {
     ...placement,
+    ...(diskProblems.length > 0 && { diskProblems }),
     ...sizes(report),
     ...(space.limiting.length > 0 && { limitedBy: space.limiting.map(({ host }) => host) }),
     ...(hasUserFiles !== undefined && { hasUserFiles }),

@@ -1,4 +1,4 @@
-/** A healthy cluster of n1, n2 and n3, from output recorded with Ceph 18.2.7. Only the keys were replaced. */
+/** A healthy cluster of n1, n2 and n3, from output recorded with Ceph 18.2.7. The keys and the nearfull ratio were replaced. */
 import { readFileSync } from "node:fs";
 import type { StorageMember, StorageNodeSpec } from "@cluster-os/api";
 import * as ceph from "../../src/ceph/index.ts";
@@ -15,7 +15,7 @@ export function healthy(): Snapshot {
   return {
     status: ceph.CephStatus.parse(recorded["status"]),
     monitors: ceph.MonDump.parse(recorded["mon dump"]),
-    osdMap: ceph.OsdDump.parse(recorded["osd dump"]),
+    osdMap: { ...ceph.OsdDump.parse(recorded["osd dump"]), nearfull_ratio: 0.67 },
     tree: ceph.OsdTree.parse(recorded["osd tree"]),
     filesystems: ceph.FsDump.parse(recorded["fs dump"]),
     auth: ceph.AuthList.parse(recorded["auth ls"]),

@@ -1,5 +1,6 @@
 /** The storage section of `cluster-os status`. */
 import {
+  describeDiskProblem,
   describeUnknown,
   findCondition,
   type SharedFilesystemObject,
@@ -56,7 +57,7 @@ function summarize(
   filesystem: SharedFilesystemObject | undefined,
   doubt: string | undefined,
 ): readonly string[] {
-  const { conditions, used, capacity, replicas, nodes = [] } = filesystem?.status ?? {};
+  const { conditions, used, capacity, replicas, nodes = [], diskProblems = [] } = filesystem?.status ?? {};
   const ready = findCondition(conditions, "Ready");
   if (ready === undefined) return ["Storage: not set up yet"];
   if (ready.status === "Unknown") return [`Storage: ${describeUnknown(ready)}`];
@@ -80,6 +81,7 @@ function summarize(
     `Storage: ${parts.join(", ")}`,
     ...(isFull ? [`  new files get "Permission denied", and ${space.message}`] : []),
     ...(healthy?.status === "False" ? [`  Ceph reports: ${healthy.message}`] : []),
+    ...diskProblems.map((one) => `  ${describeDiskProblem(one, one.node)}`),
     ...(conditions ?? []).filter(({ reason }) => reason === "NoRoom").map(({ message }) => `  ${message}`),
     ...(restarts?.status === "False" ? [`  ${restarts.message}`] : []),
     ...nodes.flatMap(({ name, message }) => (message ? [`  ${name}: ${message}`] : [])),

@@ -1,6 +1,8 @@
 import {
+  describeDiskProblem,
   describeUnknown,
   findCondition,
+  type DiskProblem,
   type SharedFilesystemObject,
   type StorageNodeStatus,
 } from "@cluster-os/api";
@@ -13,17 +15,17 @@ export function checkStorage({ storage, status, cluster, nowMs }: HostFacts): re
   const { report, filesystem } = storage;
   const ofFilesystem = filesystem
     ? checkFilesystem(currentFilesystem(filesystem, { status, cluster, nowMs }))
-    : checkQuorum(report);
+    : [...checkQuorum(report), ...(report?.diskProblems ?? []).map((one) => diskFinding(one, "this node"))];
   const isDownKnown = ofFilesystem.some(({ kind }) => kind === "storage-unavailable");
   const ofNode = report === undefined ? [] : checkNode(report);
   return [...ofFilesystem, ...ofNode.filter(({ kind }) => !isDownKnown || kind !== "storage-unavailable")];
 }
 
 function checkFilesystem(filesystem: SharedFilesystemObject | undefined): readonly Finding[] {
-  const { conditions, used, capacity, nodes = [] } = filesystem?.status ?? {};
+  const { conditions, used, capacity, nodes = [], diskProblems = [] } = filesystem?.status ?? {};
   const ready = findCondition(conditions, "Ready");
   const redundant = findCondition(conditions, "Redundant");
-  const findings: Finding[] = [];
+  const findings = diskProblems.map((one) => diskFinding(one, one.node));
   const healthy = findCondition(conditions, "Healthy");
   if (healthy?.status === "False")
     findings.push(finding("storage-unhealthy", `Ceph reports: ${healthy.message}`));
@@ -42,6 +44,10 @@ function checkFilesystem(filesystem: SharedFilesystemObject | undefined): readon
   if (ready?.status === "True" && redundant?.status === "False" && canBeRedundant)
     findings.push(finding("storage-degraded", `shared files lack copies: ${redundant.message}`));
   return findings;
+}
+
+function diskFinding(problem: DiskProblem, node: string): Finding {
+  return finding("storage-disk", describeDiskProblem(problem, node));
 }
 
 /** Without the API, only the monitor may show an outage: the mount can keep responding to its probe after the quorum is lost. */

@@ -115,6 +115,12 @@ export const SlurmClusterSpecSchema = withRules(
       .describe(
         "Pool: jobs can use whole nodes and pods borrow from SLURM, unless `resources` sets a percentage of CPUs or memory. Jobs, SSH sessions and users' pods also get default limits. Fixed: each node is split between jobs and pods, without those limits. If absent, the current mode stays: Pool in a new cluster, Fixed in an upgraded one.",
       ),
+    storageCaches: z
+      .enum(["Scaled", "Minimal"])
+      .optional()
+      .describe(
+        "Scaled: each node reserves a sixteenth of its memory above 8 GiB, at most 4 GiB, for the caches of shared storage, unless `resources.memoryPercent` is set. A change applies to running jobs, and drains those nodes in turn. If absent, the current mode stays: Scaled in a new cluster, Minimal in an upgraded one.",
+      ),
     jobConfinement: z
       .enum(["Enabled", "Disabled"])
       .optional()

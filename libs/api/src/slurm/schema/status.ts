@@ -117,6 +117,10 @@ export const SlurmClusterStatusSchema = z
       .optional()
       .describe("State of the SLURM configuration."),
     sharing: z.enum(["Pool", "Fixed"]).optional().describe("The sharing mode in effect."),
+    storageCaches: z
+      .enum(["Scaled", "Minimal"])
+      .optional()
+      .describe("The mode of storage's caches in effect."),
     jobConfinement: z
       .object({
         mode: z.enum(["Enabled", "Disabled"]).describe("The mode in effect."),
