@@ -32,7 +32,7 @@ endif
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
 .PHONY: help help-all deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-snapshots bench-jupyter bench-environments bench-stick clean \
-	go k3s-program test-k3s bench-addons bench-mpi bench-pool bench-flush bench-shutdown bench-backup test-full test-slurm test-compat test-conformance test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
+	go k3s-program test-k3s bench-addons bench-mpi bench-pool bench-flush bench-home bench-shutdown bench-backup test-full test-slurm test-compat test-conformance test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
 	image usb check-config test-usb test-usb-disks test-usb-pcs test-netboot test-arm64 test-vlan bench-netboot test-vm-all test-vm-jobs test-vm-storage release release-check-tag release-sources release-assets verify-prereqs install-prereqs packer-validate packer-build
 
 # "make help" shows these. "make help-all" shows every target that has a description, under the heading above it.
@@ -254,6 +254,9 @@ bench-shutdown: deps ## Measure a shutdown of three guests, and their return bes
 
 bench-storage: node ## Measure the shared /home: time to mount, stall after a power cut, memory and speed (as root)
 	node --conditions=@cluster-os/source bench/src/storage.ts
+
+bench-home: node ## Compare /home with the local disk and NFS on three guests, and measure its stall after a power cut (as root)
+	node --conditions=@cluster-os/source bench/src/home.ts
 
 bench-mpi: node ## Measure MPI latency and bandwidth on the bare LAN, with mpiNetwork Direct and over the mesh (as root)
 	node --conditions=@cluster-os/source bench/src/mpi.ts

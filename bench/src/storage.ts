@@ -12,9 +12,10 @@ import { benchCluster } from "./cluster.ts";
 import { markdownTable } from "./markdown.ts";
 import { boot, waitUntilHealthy } from "./storage/cluster.ts";
 import { largestMemoryMib } from "./storage/memory.ts";
+import { findRoles } from "./storage/roles.ts";
 import { HEADERS, storageRows, type StorageRun } from "./storage/rows.ts";
 import { measureSpeed } from "./storage/speed.ts";
-import { measureStall } from "./storage/stall.ts";
+import { measureStalls } from "./storage/stall.ts";
 
 const { values } = readArguments({
   options: {
@@ -36,7 +37,10 @@ try {
     const speed = await measureSpeed(machines);
     // After the speed test, when the caches are full.
     const memoryMib = await largestMemoryMib(machines);
-    runs.push({ usableS, ...speed, memoryMib, stallS: await measureStall(machines) });
+    // The loss of the active metadata server is the worst case.
+    const { metadata } = await findRoles(machines);
+    const others = machines.filter((machine) => machine !== metadata);
+    runs.push({ usableS, ...speed, memoryMib, stallS: Math.max(...(await measureStalls(metadata, others))) });
     console.error(`run ${runs.length} of ${count}: ${JSON.stringify(runs.at(-1))}`);
   }
 } finally {
