@@ -215,7 +215,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "the backup repository is damaged; run cluster-os backup status for the repair"
+          summary: "the backup repository is damaged, so some files cannot be restored; run cluster-os backup repair on a server"
       - alert: BackupFailed
         expr: max(cluster_os_backup_problem{reason!~"TargetMissing|TargetFull|AccessDenied|WrongPassword|Damaged"}) == 1 unless on () cluster_os_starting == 1
         for: 1m

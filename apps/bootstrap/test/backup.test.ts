@@ -17,7 +17,7 @@ import type { ModuleContext } from "../src/module.ts";
 
 const at = (dayAndTime: string): string => `2030-01-0${dayAndTime.replace(" ", "T")}:00.000Z`;
 const RECORD: BackupRecord = { target: "disk", since: at("1 12:00"), failures: [], warnings: [] };
-const failed = (node: string, reason: BackupProblem["reason"] = "TargetFull") => ({
+const failed = (node: string, reason: BackupProblem["reason"] = "TargetMissing") => ({
   failures: [{ at: at("2 02:00"), node, reason, message: "" }],
 });
 const running = { id: "x", node: "n-b", renewedAt: at("2 02:00"), step: "" };
@@ -42,6 +42,7 @@ describe("a backup", () => {
     ["soon after another server failed", "02:00", failed("n-b"), "2 02:04", "2 02:06"],
     ["an hour after this server failed", "02:00", failed("n-a"), "2 02:59", "2 03:01"],
     ["in the night after an incomplete one", "02:00", failed("n-a", "Incomplete"), "3 01:59", "3 02:00"],
+    ["in the night after the target was full", "02:00", failed("n-b", "TargetFull"), "3 01:59", "3 02:00"],
     ["if the last one is dated in the future", "02:00", { lastSuccess }, "2 02:01", "1 13:00"],
   ] as const)
     it(`is due ${when}`, () => {
@@ -69,13 +70,13 @@ describe("a backup", () => {
     });
     for (time of ["2 09:01", "2 09:05", "2 09:06"]) await scheduler.round(signal);
     expect(starts).to.deep.equal(["2 09:05"]);
-    expect(scheduler.describe()).to.include("none yet; the backup target is full");
+    expect(scheduler.describe()).to.include("none yet; the backup target is missing");
 
     [kube, time] = [undefined, "4 00:00"];
     await scheduler.round(signal);
     expect(await readFile(metricsPath, "utf8"))
       .to.include("backup_overdue 1")
-      .and.include('{reason="TargetFull"} 1');
+      .and.include('{reason="TargetMissing"} 1');
     expect(scheduler.describe()).to.include("unknown since");
 
     settings = undefined;
@@ -88,6 +89,33 @@ describe("a backup", () => {
     expect(await readFile(metricsPath, "utf8"), "without any record").to.include("backup_overdue 1");
     expect(scheduler.describe()).to.match(/^unknown;/);
   });
+
+  for (const [what, change, expected] of [
+    ["this server's own restore", { node: "n-a", renewedAt: at("2 09:05") }, ["restore"]],
+    ["the restore of a server that is gone", {}, ["restore"]],
+    ["no restore that runs elsewhere", { renewedAt: at("2 09:05") }, []],
+    ["no restore that has ended", { result: {} }, []],
+  ] as const)
+    it(`scheduler continues ${what}`, async () => {
+      await using directory = await mkdtempDisposable(join(tmpdir(), "backup-"));
+      const progress = { runs: 1, failures: 0, steps: [], stepCount: 0 };
+      const restore = { ...running, ...progress, request: { backup: "x" }, ...change };
+      const data = { [BACKUP_RECORD_ENTRY]: JSON.stringify({ ...RECORD, lastSuccess, restore }) };
+      let time = "2 09:00";
+      const starts: string[] = [];
+      const now = (): number => Date.parse(at(time));
+      const scheduler = new BackupScheduler({
+        node: "n-a",
+        settings: () => ({ target: "disk", schedule: "02:00" }),
+        kube: () => ({ find: async () => ({ data }) }) as unknown as KubeClient,
+        start: async (_, instance) => void starts.push(instance),
+        metricsPath: join(directory.path, "backup.prom"),
+        clock: { now, wallTime: now },
+      });
+      time = "2 09:06";
+      await scheduler.round(signal);
+      expect(starts).to.deep.equal(expected);
+    });
 });
 
 describe("the backup disk", () => {

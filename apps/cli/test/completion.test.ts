@@ -36,7 +36,7 @@ describe("shell completion", () => {
     "key rotate r": [],
     "upgrade ": ["kubernetes", "status", "cancel"],
     "upgrade --d": ["--dry-run", "--debian"],
-    "backup restore /home/ada -": ["--to", "--from", "--ignore-space", "--yes", "--help"],
+    "backup restore /home/ada -": ["--to", "--from", "--ignore-space", "--cancel", "--yes", "--help"],
     "key -o json ": ["rotate", "status"],
     "netboot s": ["start", "status", "stop"],
     "alerts setup s": ["slack"],

@@ -150,6 +150,11 @@ const CASES: readonly Case[] = [
     }),
     expected: ["cannot-join error: n-d: no swap"],
   },
+  {
+    name: "a damaged backup",
+    facts: facts({ backups: "none yet; the backup repository is damaged" }),
+    expected: ["backup-damaged error: the backup repository is damaged"],
+  },
   ...[...STORAGE_CASES, ...ENVIRONMENT_CASES, ...JUPYTER_CASES, ...SLURM_HEALTH_CASES].map(
     ({ change, ...rest }) => ({
       ...rest,

@@ -20,10 +20,13 @@ import {
 
 const RESTORE = ["cluster-os", "backup", "restore"];
 
-/** Kills a restore and its children once the files are downloaded. */
+/** Kills the command once the restore has started, and prints the mount that its unit uses. */
 const INTERRUPT = `log=$(mktemp); setsid ${RESTORE.join(" ")} --yes >$log 2>&1 & pid=$!
-  while kill -0 $pid && ! grep -qE 'downloaded the files|^Resume' $log; do sleep 0.2; done
-  grep ' /srv/cluster-os ' /proc/$pid/mountinfo; kill -KILL -- -$pid; wait; cat $log; rm $log`;
+  while kill -0 $pid; do
+    grep -s ' /srv/cluster-os .*nosymfollow' /proc/$(systemctl show --value --property=MainPID cluster-os-backup@restore)/mountinfo && break
+    sleep 0.2
+  done
+  kill -KILL -- -$pid; wait; cat $log; rm $log`;
 
 /** The second half of the restore scenario, on a new lab of any size with every feature and no users. It can be repeated. */
 export function restoreFromNothing(lab: Lab): void {
@@ -45,7 +48,7 @@ export function restoreFromNothing(lab: Lab): void {
     const { stdout, stderr } = await machine.exec(RESTORE);
     expect(stderr, stdout + stderr).to.include("not confirmed");
     const interrupted = await machine.run(["bash", "-c", INTERRUPT]);
-    expect(interrupted, interrupted).to.match(/downloaded the files|^Resume/m);
+    expect(interrupted, interrupted).to.match(/The restore continues/);
     expect(interrupted, "the restore's mount").to.include("nosymfollow");
     const output = await machine.run([...RESTORE, "--yes"]);
     console.log(output.replace(/^/gm, "      "));

@@ -734,12 +734,16 @@ export {
   describeBackups,
   isBackupDue,
   isBackupOverdue,
+  isRestoreDue,
   NO_BACKUPS,
   parseBackupRecord,
   runningBackup,
+  runningRestore,
   type BackupProblem,
   type BackupReason,
   type BackupRecord,
+  type RestoreJob,
+  type RestoreRequest,
 } from "./backup/index.ts";
 export {
   ClusterOverview,

@@ -9,8 +9,7 @@ const REMEDIES: Readonly<Record<BackupReason, string>> = {
   AccessDenied: "check the login and its permissions on the target, and repeat cluster-os backup setup",
   WrongPassword:
     "cluster-os backup setup, with the password that was printed when this target was first set up",
-  Damaged:
-    "a new target, with cluster-os backup setup; or repair it as `cluster-os backup restic -- check --read-data` advises, then cluster-os backup now --check",
+  Damaged: "cluster-os backup repair; if the damage returns, replace the target",
   Locked: "wait for the other operation; the lock of an interrupted one expires after 30 minutes",
   Incomplete: "repair or delete those files, then cluster-os backup now",
   Failed: "cluster-os doctor",
@@ -18,6 +17,7 @@ const REMEDIES: Readonly<Record<BackupReason, string>> = {
 
 export class BackupError extends CommandError {
   readonly reason: BackupReason;
+  readonly detail: string;
 
   constructor(reason: BackupReason, detail: string, hint = REMEDIES[reason]) {
     // The detail can quote a user's file name or a remote server.
@@ -28,6 +28,7 @@ export class BackupError extends CommandError {
     const short = text.length > 900 ? `${text.slice(0, 500)} ... ${text.slice(-400)}` : text;
     super(reason === "Failed" ? short : `${BACKUP_REASON_TEXTS[reason]}: ${short}`, { hint });
     this.reason = reason;
+    this.detail = short;
   }
 }
 
@@ -50,6 +51,10 @@ const EXIT_CODES: Readonly<Record<number, BackupReason>> = {
   70: "Failed",
 };
 
+/** restic also writes each pack to the cache first, and reports that as a failure to save. */
+const CACHE_FULL = /\/var\/cache\/cluster-os-backup\S*: (no space left|disk quota)/;
+export const FREE_SYSTEM_DISK = "free space on this server's system disk, then repeat the command";
+
 /** Only writes to the repository count: the cache or a restore can also run out of space. */
 export const TARGET_FULL =
   /(Save\(<|unable to (save|create lock)|create (key in )?repository).*(no space left|insufficient storage|\(507\)|quota|storage ?full|free (drive|disk) threshold|cap exceeded|SSH_FX_FAILURE)/i;
@@ -64,13 +69,15 @@ const SYMPTOMS: readonly (readonly [RegExp, BackupReason])[] = [
     "TargetMissing",
   ],
   [
-    /repository contains errors|ciphertext verification|invalid data returned|is damaged|not found in (repository|index)|restic repair/i,
+    /repository contains errors|ciphertext verification|invalid data returned|is damaged|not found in (repository|index)|unknown blob|restic repair/i,
     "Damaged",
   ],
 ];
 
 export function explainRestic(exitCode: number | undefined, stderr: string): BackupError {
   if (exitCode === 10 || stderr.includes("bucket does not exist")) return new NoRepositoryError();
+  if (CACHE_FULL.test(stderr))
+    return new BackupError("Failed", `this server's system disk is full: ${stderr}`, FREE_SYSTEM_DISK);
   const known = EXIT_CODES[exitCode ?? 1];
   if (known) return new BackupError(known, stderr);
   if (/Host key verification failed/.test(stderr))
@@ -86,7 +93,12 @@ export function explainRestic(exitCode: number | undefined, stderr: string): Bac
       "for a private certificate: cluster-os backup setup with --ca-file FILE",
     );
   const reason = SYMPTOMS.find(([pattern]) => pattern.test(stderr))?.[1];
-  return reason
-    ? new BackupError(reason, stderr)
-    : new BackupError("Failed", `restic failed: ${stderr.trim() || "it was killed"}`);
+  if (reason) return new BackupError(reason, stderr);
+  return exitCode === undefined || exitCode === 137
+    ? new BackupError(
+        "Failed",
+        "restic was killed, probably for lack of memory",
+        "the command on a server with more memory",
+      )
+    : new BackupError("Failed", `restic failed: ${stderr.trim()}`);
 }

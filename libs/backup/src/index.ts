@@ -1,12 +1,13 @@
 /** Backs up a cluster with restic, and restores it. */
 export { formatDisk } from "./drivers/format-disk.ts";
-export { BACKUP_LAYOUT, openRepository, type ListedBackup } from "./drivers/repository.ts";
+export { BACKUP_LAYOUT, openRepository } from "./drivers/repository.ts";
 export { takeSshErrors } from "./drivers/restic.ts";
 export { restoreCluster } from "./drivers/restore/cluster.ts";
+export { recordDamage, RESTORE_REPORT } from "./drivers/restore/job.ts";
 export { restorePath, sharedPathOf } from "./drivers/restore/path.ts";
 export type { Session } from "./drivers/restore/session.ts";
 export { RUN_MODES } from "./drivers/run.ts";
-export { runBackupService } from "./drivers/service.ts";
+export { openSession, runBackupService } from "./drivers/service.ts";
 export { parseSettings, setUp, type SetupResult } from "./drivers/setup.ts";
 export {
   installedSnapshotProgram,
@@ -14,5 +15,7 @@ export {
   takeSnapshot,
   type SnapshotProgram,
 } from "./drivers/snapshot.ts";
-export { readRecord, readStored, requireSettings, type BackupSecret } from "./drivers/store.ts";
+export { changeRecord, readRecord, readStored, requireSettings, type BackupSecret } from "./drivers/store.ts";
+export { hasReason } from "./errors.ts";
+export type { ListedBackup } from "./parts.ts";
 export type { Choice } from "./restore/choose.ts";

@@ -37,6 +37,9 @@ describe("backup", () => {
 
   it("does not blame the target for a full local disk", () => {
     expect(explainRestic(1, "write /var/cache/x: no space left on device").reason).to.equal("Failed");
+    const temporary =
+      "unable to save snapshot: write /var/cache/cluster-os-backup/restic-temp-pack-1: no space left on device";
+    expect(explainRestic(1, temporary).message).to.include("system disk is full");
   });
 
   it("works with real restic, sshd and an API server", async function () {

@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
+import { runRestic } from "../src/drivers/restic.ts";
 import type { Backup } from "../src/restore/choose.ts";
 import type { Session } from "../src/drivers/restore/session.ts";
 
@@ -49,8 +50,12 @@ export class RestoreSite {
     return (await execa("bash", ["-ec", `${ACL_TOOLS}\n${script}`], { cwd: this.directory, env })).stdout;
   }
 
+  get #env(): Record<string, string> {
+    return { RESTIC_REPOSITORY: join(this.directory, "repository"), RESTIC_PASSWORD: "test" };
+  }
+
   async restic(args: readonly string[]): Promise<string> {
-    const env = { RESTIC_REPOSITORY: join(this.directory, "repository"), RESTIC_PASSWORD: "test" };
+    const env = this.#env;
     return (await execa(join(this.#tree, "usr/bin/restic"), ["--no-cache", "--no-lock", ...args], { env }))
       .stdout;
   }
@@ -71,7 +76,11 @@ export class RestoreSite {
 
   session(overrides: Partial<Session> = {}): Session {
     return {
-      restic: async (args, onLine) => (await this.restic(args)).split("\n").forEach(onLine),
+      restic: (args, onLine, options) =>
+        runRestic({ args: ["--no-cache"], env: { ...this.#env, PATH: join(this.#tree, "usr/bin") } }, args, {
+          onLine,
+          ...options,
+        }),
       layout: { files: join(this.directory, "old"), state: join(this.directory, "state") },
       root: join(this.directory, "new"),
       imageStaging: join(this.directory, "staging"),

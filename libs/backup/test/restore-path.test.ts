@@ -75,6 +75,24 @@ describe("restoring one path, with the real restic", function () {
     expect(await site.shell("ls -A other; ls -A new/shared")).to.equal("x");
   });
 
+  it("merges across a quota with one copy, which keeps hard links", async () => {
+    await site.shell(`echo edited >new/shared/x/text; rm new/shared/x/hard; touch new/shared/x/newer
+      unshare --mount sh -ec 'mount --bind other other; cp -a old/home/ada/a* other/x; ${helper} replace other/x new shared/x'`);
+    expect(
+      await site.shell(
+        "ls -A other; cd new/shared/x; cat text; stat -c %h text hard; ls -d newer .c* || true",
+      ),
+    ).to.equal("thesis\n2\n2\nnewer");
+  });
+
+  it("replaces files singly if the quota has no room for a second copy", async () => {
+    const script = `mkdir small other/y; mount -t tmpfs -o size=1M tmpfs small; mkdir small/y
+      for name in a b c; do head -c 220K /dev/zero >small/y/$name; head -c 220K /dev/urandom >other/y/$name; done
+      cat other/y/* | sha256sum; ${helper} replace other/y small y; cat small/y/* | sha256sum; ls -A small/y`;
+    const [saved, restored, ...names] = (await site.shell(`unshare --mount sh -ec '${script}'`)).split("\n");
+    expect([restored, ...names]).to.deep.equal([saved, "a", "b", "c"]);
+  });
+
   it("explains a missing path, a lack of space and a second restore", async () => {
     for (const path of ["/home/ada/none", "/home/none/none"])
       expect(await failureOf(restorePath(site.session(), choice, path))).to.include(`does not hold ${path}`);

@@ -24,7 +24,8 @@ export function backupModule(
     node: nodeName(self),
     settings,
     kube: () => controlPlane.kube,
-    start: (signal) => systemUnits.command("start", "cluster-os-backup@due.service", { signal, wait: false }),
+    start: (signal, instance) =>
+      systemUnits.command("start", `cluster-os-backup@${instance}.service`, { signal, wait: false }),
     metricsPath: "/run/cluster-os-metrics/backup.prom",
     clock,
   });

@@ -5,6 +5,7 @@ import {
   backupRecordFor,
   describeBackups,
   isBackupDue,
+  isRestoreDue,
   NO_BACKUPS,
   parseBackupRecord,
   unknownSince,
@@ -26,12 +27,12 @@ export interface SchedulerOptions {
   /** Undefined on a worker. */
   readonly settings: () => BackupSettings | undefined;
   readonly kube: () => Pick<KubeClient, "find"> | undefined;
-  readonly start: (signal: AbortSignal) => Promise<void>;
+  readonly start: (signal: AbortSignal, instance: "due" | "restore") => Promise<void>;
   readonly metricsPath: string;
   readonly clock: Pick<Clock, "now" | "wallTime">;
 }
 
-/** Starts a backup when one is due, and publishes the results. Every server does so; the run takes the lock. */
+/** Starts a backup when one is due, continues an interrupted restore, and publishes the results. Every server does so; the run takes the lock. */
 export class BackupScheduler {
   readonly #options: SchedulerOptions;
   #record: BackupRecord | undefined;
@@ -83,9 +84,11 @@ export class BackupScheduler {
       stored?.target === settings.target ? stored : this.#record,
       this.#readAtMs,
     );
-    if (clock.now() - this.#pausedAt < PAUSE_MS || !isBackupDue(settings, stored, node, this.#readAtMs))
-      return;
+    const isRestore = isRestoreDue(stored, node, this.#readAtMs);
+    const isBackup = isBackupDue(settings, stored, node, this.#readAtMs);
+    if (clock.now() - this.#pausedAt < PAUSE_MS || !(isRestore || isBackup)) return;
     this.#pausedAt = clock.now();
-    await start(signal);
+    // A server has the memory for one restic, so it leaves backups to the others while it restores.
+    await start(signal, isRestore ? "restore" : "due");
   }
 }

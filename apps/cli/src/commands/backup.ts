@@ -4,9 +4,9 @@ import { restore } from "./backup/restore.ts";
 import { runService } from "./backup/service.ts";
 import { setup } from "./backup/setup.ts";
 import { snapshot } from "./backup/snapshot.ts";
-import { list, now, restic, status } from "./backup/subcommands.ts";
+import { list, now, repair, restic, status } from "./backup/subcommands.ts";
 
-const SUBCOMMANDS = { setup, now, list, status, restore, snapshot, restic, run: runService };
+const SUBCOMMANDS = { setup, now, list, status, restore, repair, snapshot, restic, run: runService };
 
 export const backup: Command = command({
   summary: "back up the cluster to a disk, SFTP or S3, and restore it",

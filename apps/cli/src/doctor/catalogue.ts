@@ -350,6 +350,11 @@ export const CATALOGUE = {
     means: "bootstrap reports a problem that has no finding of its own",
     remedy: "follow the advice in the message",
   },
+  "backup-damaged": {
+    severity: "error",
+    means: "some files cannot be restored, not even from new backups, and no backup expires",
+    remedy: "run `cluster-os backup repair` on a server; if the damage returns, replace the target",
+  },
 } as const satisfies Readonly<Record<string, CatalogueEntry>>;
 
 export interface CatalogueEntry {

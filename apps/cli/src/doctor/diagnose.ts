@@ -1,5 +1,6 @@
 import type { Finding } from "./catalogue.ts";
 import { checkNetworkPolicies } from "./checks/addons.ts";
+import { checkBackups } from "./checks/backups.ts";
 import { checkCertificates, checkKubernetes } from "./checks/kubernetes.ts";
 import { checkForeignFirewall } from "./checks/firewall.ts";
 import { checkClock } from "./checks/clock.ts";
@@ -33,6 +34,7 @@ const CHECKS: readonly ((facts: HostFacts, others: readonly HostFacts[]) => read
   checkCertificates,
   checkKubernetes,
   checkStorage,
+  checkBackups,
   checkNetworkPolicies,
   checkSlurmHealth,
   checkAccounts,

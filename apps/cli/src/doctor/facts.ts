@@ -151,6 +151,8 @@ export interface HostFacts {
   }[];
   /** Only a server can read it. */
   readonly jupyterHub?: Pick<JupyterHubObject, "status"> | undefined;
+  /** The line about backups in `status`. */
+  readonly backups?: string | undefined;
   readonly slurmHealth?: SlurmHealthReport | undefined;
   /** Absent without the package cluster-os-environments. */
   readonly environments?: EnvironmentFacts | undefined;

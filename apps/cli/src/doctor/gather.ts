@@ -6,6 +6,7 @@ import { isMember } from "../cluster/best-informed.ts";
 import { readRunningVersions } from "../cluster/end-of-support.ts";
 import type { Host } from "../cluster/hosts.ts";
 import { kubeletKubeconfig } from "../cluster/kubectl.ts";
+import { readOverview } from "../cluster/overview.ts";
 import { readFrom } from "../cluster/read.ts";
 import { UNITS } from "./checks/units.ts";
 import type { CertificateFacts, HostFacts, UnitFacts } from "./facts.ts";
@@ -81,6 +82,7 @@ export async function gatherFacts(host: Host, { nowMs, retryMs }: GatherOptions)
     certificates,
     api,
     ...(await workspace),
+    backups: (await readOverview(host, nowMs))?.backups,
     slurmHealth: await readSlurmHealth(host),
     versions: await readRunningVersions(host),
     nowMs,

@@ -22,6 +22,32 @@ const Problem = z.object({
 });
 export type BackupProblem = z.infer<typeof Problem>;
 
+/** Paths are relative to the root of the shared file system. Without them, the whole cluster is restored. */
+const RestoreRequest = z.object({
+  backup: z.string(),
+  path: z.string().optional(),
+  to: z.string().optional(),
+  mayReplace: z.boolean().optional(),
+});
+export type RestoreRequest = z.infer<typeof RestoreRequest>;
+
+const RestoreJob = z.object({
+  id: z.string(),
+  request: RestoreRequest,
+  node: z.string(),
+  renewedAt: Time,
+  runs: z.int(),
+  /** The runs that have failed since the last finished step. */
+  failures: z.int(),
+  step: z.string(),
+  /** The latest of the `stepCount` finished steps. */
+  steps: z.array(z.string()),
+  stepCount: z.int(),
+  /** Present once it has ended. */
+  result: z.object({ error: z.string(), damaged: z.int(), problems: z.int() }).partial().optional(),
+});
+export type RestoreJob = z.infer<typeof RestoreJob>;
+
 /** The results of the backups to one target, and the lock that allows one run at a time. */
 const BackupRecord = z.object({
   target: z.string(),
@@ -41,11 +67,30 @@ const BackupRecord = z.object({
       bytesAdded: z.number(),
     })
     .optional(),
+  /** A backup in parts that the next run continues. */
+  unfinished: z
+    .object({
+      at: Time,
+      /** The snapshot of the file system that it reads. */
+      snapshot: z.string().optional(),
+      /** The starts of the finished parts' IDs, including those of attempts whose snapshot is gone. */
+      parts: z.array(z.string()),
+      filesRead: z.number(),
+      bytesAdded: z.number(),
+      /** The error about the first files that could not be read. */
+      unread: z.string().optional(),
+    })
+    .optional(),
+  /** The running or the last restore. */
+  restore: RestoreJob.optional(),
   /** Each server's last failure since the last successful run, oldest first. */
   failures: z.array(Problem),
-  /** Remains until a check of all data passes. */
+  /** Remains until a repair or a check of all data succeeds. */
   damage: Problem.optional(),
   lastCheck: z.object({ at: Time, part: z.int() }).optional(),
+  /** The slices of an interrupted weekly check. */
+  checking: z.object({ done: z.int(), of: z.int() }).optional(),
+  isPruneDue: z.boolean().optional(),
   warnings: z.array(z.string()),
 });
 export type BackupRecord = z.infer<typeof BackupRecord>;

@@ -44,15 +44,28 @@ export function isBackupDue(
   const [, time = "", offset = "Z"] = /^([\d:]+)(.+)?$/.exec(schedule) ?? [];
   const sinceSlotMs = (nowMs - Date.parse(`2000-01-01T${time.padStart(5, "0")}${offset}`)) % DAY_MS;
   const last = record.failures.at(-1);
-  // Files that cannot be read would be missing again.
-  if (last?.reason === "Incomplete") return !isWithin(last.at, sinceSlotMs, nowMs);
+  // Files that cannot be read would be missing again, and a full target would be filled again.
+  if (last?.reason === "Incomplete" || last?.reason === "TargetFull")
+    return !isWithin(last.at, sinceSlotMs, nowMs);
   if (last)
     return !record.failures.some((one) =>
       isWithin(one.at, one.node === node ? HOUR_MS : 5 * MINUTE_MS, nowMs),
     );
   return (
-    record.running !== undefined || !isWithin(record.lastSuccess?.at ?? record.since, sinceSlotMs, nowMs)
+    (record.running ?? record.unfinished) !== undefined ||
+    !isWithin(record.lastSuccess?.at ?? record.since, sinceSlotMs, nowMs)
   );
+}
+
+export function runningRestore(record: BackupRecord | undefined, nowMs: number): BackupRecord["restore"] {
+  const job = record?.restore;
+  return job && !job.result && isWithin(job.renewedAt, BACKUP_LOCK_MS, nowMs) ? job : undefined;
+}
+
+/** Whether this server should run the restore: its own, or one whose server is gone. */
+export function isRestoreDue(record: BackupRecord | undefined, node: string, nowMs: number): boolean {
+  const job = record?.restore;
+  return job !== undefined && !job.result && (job.node === node || !runningRestore(record, nowMs));
 }
 
 export function isBackupOverdue({ lastSuccess, since }: BackupRecord, nowMs: number): boolean {
@@ -73,8 +86,10 @@ export function describeBackups(record: BackupRecord, nowMs: number): string {
   ];
   return [
     record.lastSuccess ? `last on ${backupTimeText(record.lastSuccess.at)}` : "none yet",
-    ...(runningBackup(record, nowMs) ? ["one is running"] : []),
+    ...(runningBackup(record, nowMs) ? ["one is running"] : record.unfinished ? ["one is unfinished"] : []),
+    ...(runningRestore(record, nowMs) ? ["a restore is running"] : []),
     ...new Set(problems),
+    ...(record.damage ? ["run `cluster-os backup repair`"] : []),
     ...(problems.length + record.warnings.length > 0 ? ["see `cluster-os backup status`"] : []),
   ].join("; ");
 }

@@ -1,6 +1,7 @@
 import { rmSync } from "node:fs";
 import { mkdir, mkdtemp, writeFile } from "node:fs/promises";
-import type { BackupDiskAccess, ProxySettings } from "@cluster-os/api";
+import { totalmem } from "node:os";
+import { storageCacheMib, type BackupDiskAccess, type ProxySettings } from "@cluster-os/api";
 import { describeError } from "@cluster-os/std";
 import { BackupError } from "../errors.ts";
 import type { Connection } from "./restic.ts";
@@ -16,7 +17,7 @@ export interface Access {
 /** Makes the node with the backup disk serve it. Without a name, all nodes are queried. */
 export type OpenDisk = (node?: string) => Promise<BackupDiskAccess>;
 
-const CACHE = "/var/cache/cluster-os-backup";
+export const CACHE = "/var/cache/cluster-os-backup";
 /** A node unmounts the disk three minutes after the last request. */
 const KEEP_DISK_MS = 30_000;
 const SSH_OPTIONS = [
@@ -57,6 +58,10 @@ export async function connect(
       RESTIC_PASSWORD: secret.password,
       RESTIC_CACHE_DIR: CACHE,
       TMPDIR: CACHE,
+      // For `--time`.
+      TZ: "UTC",
+      // restic frees memory to stay below this. A server's reserve has the part that grows, and the unit has the hard limit.
+      GOMEMLIMIT: `${384 + Math.floor(storageCacheMib(totalmem() / 2 ** 20) / 2)}MiB`,
       // Each snapshot and mount has its own device number, which would make every directory look changed.
       RESTIC_FEATURES: "device-id-for-hardlinks",
       ...env,

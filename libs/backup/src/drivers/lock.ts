@@ -15,7 +15,7 @@ export interface LockOptions {
 }
 
 export interface RunLock extends AsyncDisposable {
-  /** The record when the lock was taken. */
+  /** The record, with the results so far. */
   readonly record: BackupRecord;
   readonly lost: AbortSignal;
   /** Sets the progress that the next renewal publishes. */
@@ -36,11 +36,12 @@ export async function takeLock(
     ...live,
     running: { id, node, step, renewedAt: new Date(clock.wallTime()).toISOString() },
   });
-  const record = await changeRecord(api, (live) => {
+  const taken = await changeRecord(api, (live) => {
     const isOurs = live?.running?.id === id || (!runningBackup(live, clock.wallTime()) && isWanted(live));
     return isOurs ? renewed(backupRecordFor(target, live, clock.wallTime())) : undefined;
   });
-  if (!record) return undefined;
+  if (!taken) return undefined;
+  let record = taken;
 
   const lost = new AbortController();
   const giveUp = (why: string): void =>
@@ -51,9 +52,13 @@ export async function takeLock(
     changeRecord(api, (live) => (live?.running?.id === id ? apply(live) : undefined));
   const deadline = setTimeout(giveUp, GIVE_UP_MS, "the Kubernetes API did not respond").unref();
   const save = async (results: Partial<BackupRecord>): Promise<void> => {
-    if (await change((live) => (live.target === target ? renewed({ ...live, ...results }) : undefined)))
-      deadline.refresh();
-    else giveUp("its lock expired or the target was changed");
+    const stored = await change((live) =>
+      live.target === target ? renewed({ ...live, ...results }) : undefined,
+    );
+    if (!stored) return giveUp("its lock expired or the target was changed");
+    deadline.refresh();
+    // A renewal that started earlier can end later, so it must not undo the results.
+    record = { ...record, damage: stored.damage, ...results };
   };
   let renewing: Promise<unknown> | undefined;
   const timer = setInterval(() => {
@@ -62,7 +67,9 @@ export async function takeLock(
       .finally(() => (renewing = undefined));
   }, RENEW_MS);
   return {
-    record,
+    get record() {
+      return record;
+    },
     lost: lost.signal,
     report: (text) => void (step = text),
     save,

@@ -3,6 +3,7 @@ import { LocalApiClient } from "@cluster-os/api/drivers";
 import { z } from "zod";
 import { connect, type Access, type OpenDisk } from "./connect.ts";
 import { hasReason } from "../errors.ts";
+import { backupsOf, HOST_PREFIX, Snapshot, type ListedBackup } from "../parts.ts";
 import { requireRestic, runRestic, type Connection, type ResticOptions } from "./restic.ts";
 import { readStored, requireSettings, type Api } from "./store.ts";
 
@@ -10,18 +11,16 @@ import { readStored, requireSettings, type Api } from "./store.ts";
 export const BACKUP_LAYOUT = {
   files: STORAGE_MOUNT_POINT,
   state: "/var/lib/cluster-os-backup/state",
+  /** Only in a part: the files in it that have several names. */
+  links: "/var/lib/cluster-os-backup/links",
 } as const;
-export const INCOMPLETE_TAG = "incomplete";
-const HOST_PREFIX = "cluster-os-";
 
-export interface ListedBackup {
-  readonly id: string;
-  readonly time: string;
-  readonly cluster: string;
-  readonly isOwn: boolean;
-  readonly isComplete: boolean;
-  readonly files: number;
-  readonly bytes: number;
+export interface Listing {
+  readonly snapshots: readonly Snapshot[];
+  /** The backups of all clusters, oldest first. */
+  readonly backups: ListedBackup[];
+  /** False if restic has skipped a snapshot that it could not read. */
+  readonly isWhole: boolean;
 }
 
 export interface Repository extends AsyncDisposable {
@@ -33,7 +32,7 @@ export interface Repository extends AsyncDisposable {
     onLine?: (line: string) => void,
     options?: ResticOptions,
   ) => Promise<void>;
-  /** The backups of all clusters, oldest first. */
+  readonly snapshots: () => Promise<Listing>;
   readonly list: () => Promise<ListedBackup[]>;
 }
 
@@ -41,15 +40,6 @@ export interface OpenOptions {
   readonly openDisk?: OpenDisk | undefined;
   readonly signal?: AbortSignal;
 }
-
-const Count = z.number().default(0);
-const Snapshot = z.object({
-  id: z.string(),
-  time: z.string(),
-  hostname: z.string().default(""),
-  tags: z.array(z.string()).default([]),
-  summary: z.object({ total_files_processed: Count, total_bytes_processed: Count }).prefault({}),
-});
 
 /** Opens the configured repository on this server. */
 export async function openRepository(api: Api, options?: OpenOptions): Promise<Repository> {
@@ -76,25 +66,17 @@ export async function openTarget(
       return attempt("--no-lock");
     });
   };
-  const list = async (): Promise<ListedBackup[]> => {
+  const snapshots = async (): Promise<Listing> => {
     const lines: string[] = [];
-    await run(["snapshots", "--json", "--no-lock"], (line) => void lines.push(line), { isProbe: true });
-    return backupsOf(z.array(Snapshot).parse(JSON.parse(lines.join("\n"))), host);
+    let isWhole = true;
+    const onError = (line: string): void => void (isWhole &&= !line.startsWith("Ignoring"));
+    await run(["snapshots", "--json", "--no-lock"], (line) => void lines.push(line), {
+      isProbe: true,
+      onError,
+    });
+    const all = z.array(Snapshot).parse(JSON.parse(lines.join("\n")));
+    return { snapshots: all, backups: backupsOf(all, host, BACKUP_LAYOUT.files), isWhole };
   };
-  return { host, connection, run, list, [Symbol.asyncDispose]: async () => resources.dispose() };
-}
-
-function backupsOf(snapshots: readonly z.output<typeof Snapshot>[], host: string): ListedBackup[] {
-  return snapshots
-    .filter(({ hostname }) => hostname.startsWith(HOST_PREFIX))
-    .map(({ id, time, hostname, tags, summary }) => ({
-      id,
-      time: new Date(time).toISOString(),
-      cluster: hostname.slice(HOST_PREFIX.length),
-      isOwn: hostname === host,
-      isComplete: !tags.includes(INCOMPLETE_TAG),
-      files: summary.total_files_processed,
-      bytes: summary.total_bytes_processed,
-    }))
-    .sort((left, right) => Date.parse(left.time) - Date.parse(right.time));
+  const list = async (): Promise<ListedBackup[]> => (await snapshots()).backups;
+  return { host, connection, run, snapshots, list, [Symbol.asyncDispose]: async () => resources.dispose() };
 }

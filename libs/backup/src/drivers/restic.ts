@@ -14,6 +14,8 @@ export interface Connection {
 
 export interface ResticOptions {
   readonly onLine?: ((line: string) => void) | undefined;
+  /** Gets each line of its errors. */
+  readonly onError?: ((line: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
   /** A command that runs restic. */
   readonly wrapper?: readonly string[];
@@ -40,14 +42,30 @@ export async function requireRestic(): Promise<void> {
 }
 
 /** Rejects with a {@link BackupError}, or with the reason of the signal. */
-export async function runRestic(
+export function runRestic(
   connection: Connection,
   args: readonly string[],
-  { onLine, signal, wrapper = [], isProbe = false }: ResticOptions,
+  options: ResticOptions,
+): Promise<void> {
+  return run(connection, [...(options.wrapper ?? []), "restic", ...connection.args, ...args], options);
+}
+
+/** Runs another program that reads a backup's files, without the repository's credentials. */
+export function runReader(
+  argv: readonly string[],
+  onLine: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  return run({ args: [], env: { PATH: "/usr/sbin:/usr/bin" } }, argv, { onLine, signal });
+}
+
+async function run(
+  connection: Connection,
+  [program = "restic", ...rest]: readonly string[],
+  { onLine, onError, signal, isProbe = false }: ResticOptions,
 ): Promise<void> {
   signal?.throwIfAborted();
-  const [program, ...rest] = [...wrapper, "restic", ...connection.args, ...args];
-  const child = execa(program ?? "restic", rest, {
+  const child = execa(program, rest, {
     env: { ...connection.env, RESTIC_PROGRESS_FPS: "1" },
     extendEnv: false,
     stdin: "ignore",
@@ -65,6 +83,7 @@ export async function runRestic(
     let isAbandoned = false;
     for await (const line of child.iterable({ from: "stderr" })) {
       if (isAbandoned) continue;
+      onError?.(line);
       const text = (parseJson(ErrorLine, line) ?? line).replace(/ returned error, retrying after \S+/, ":");
       if (!errors.includes(text) && errors.push(text) > 20) errors.splice(10, 1);
       const isRetry = /^\w+\(.*\) returned error, retrying/.test(line);

@@ -4,7 +4,8 @@ import { backupRecordFor, BackupSettings } from "@cluster-os/api";
 import { CommandError, UsageError, type Clock } from "@cluster-os/std";
 import type { Access, OpenDisk } from "./connect.ts";
 import { hasReason, NoRepositoryError } from "../errors.ts";
-import { openTarget, type ListedBackup } from "./repository.ts";
+import type { ListedBackup } from "../parts.ts";
+import { openTarget } from "./repository.ts";
 import { pinHostKey, sshKeyPair } from "./ssh-keys.ts";
 import {
   changeRecord,

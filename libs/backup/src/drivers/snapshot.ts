@@ -54,6 +54,8 @@ export async function takeSnapshot(
 export interface BackupSnapshot extends AsyncDisposable {
   /** Relative to the root of the file system. */
   readonly directory: string;
+  /** Undefined for the live files. */
+  readonly name?: string;
   readonly warnings: readonly string[];
   readonly exists: () => Promise<boolean>;
 }
@@ -69,14 +71,17 @@ const LIVE_FILES: BackupSnapshot = {
 
 /**
  * Returns the live files if the file system is too full for a snapshot.
- * The caller must hold the backup lock, because this removes the snapshots of earlier backups.
+ * The caller must hold the backup lock, because this removes the snapshots of earlier backups, unless `unfinished` names one.
  */
 export async function takeBackupSnapshot(
   run: SnapshotProgram = installedSnapshotProgram,
+  unfinished?: string,
 ): Promise<BackupSnapshot> {
   try {
-    const { name } = await takeSnapshot(run, "backup", 1, Date.now());
+    const isKept = unfinished !== undefined && (await run("list")).includes(unfinished);
+    const name = isKept ? unfinished : (await takeSnapshot(run, "backup", 1, Date.now())).name;
     return {
+      name,
       directory: `.snap/${name}`,
       warnings: [],
       exists: async () => (await run("list")).includes(name),

@@ -1,3 +1,5 @@
+import type { Part } from "../parts.ts";
+
 export interface Backup {
   readonly id: string;
   readonly time: string;
@@ -5,6 +7,21 @@ export interface Backup {
   readonly isOwn: boolean;
   /** False if something could not be read when it was taken. */
   readonly isComplete?: boolean;
+  readonly cluster?: string;
+  readonly parts?: readonly Part[];
+}
+
+export function partsOf({ id, parts }: Backup): readonly Part[] {
+  return parts ?? [{ id, from: "", files: 0, bytes: 0 }];
+}
+
+/** Those of the same cluster, newest first. */
+export function olderBackups(backups: readonly Backup[], { id, cluster }: Backup): Backup[] {
+  const index = backups.findIndex((one) => one.id === id);
+  return backups
+    .slice(0, Math.max(0, index))
+    .filter((one) => one.cluster === cluster)
+    .reverse();
 }
 
 export interface Choice {
@@ -17,7 +34,10 @@ export interface Choice {
 
 /** Returns the requested backup, or else the one of an interrupted restore. */
 export function namedBackup({ backups, from }: Choice, unfinished: string | undefined): Backup | undefined {
-  if (from === undefined) return backups.find(({ id }) => id === unfinished);
+  return from === undefined ? backups.find(({ id }) => id === unfinished) : requestedBackup(backups, from);
+}
+
+export function requestedBackup(backups: readonly Backup[], from: string): Backup {
   const [backup, other] = backups.filter(({ id }) => from !== "" && id.startsWith(from));
   if (backup && !other) return backup;
   throw new Error(

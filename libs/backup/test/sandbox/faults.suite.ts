@@ -75,6 +75,25 @@ describe("backups under faults", function () {
     expect((await site.backUp("check")).failures).to.deep.equal([]);
   });
 
+  it("blames a full system disk on the server, and keeps the uploads", async () => {
+    const before = await sh("ls /nas/my*/data/*/");
+    await sh("mount -t tmpfs -o size=4M tmpfs /var/cache/cluster-os-backup");
+    expect(await failureOf(site.backUp())).to.include("system disk has only");
+    await sh(
+      "umount /var/cache/cluster-os-backup; mount -t tmpfs -o size=300M tmpfs /var/cache/cluster-os-backup",
+    );
+    const exportState = async () => {
+      await sh(
+        `head -c 4M /dev/urandom >${HOME}/large; fallocate -l 298M /var/cache/cluster-os-backup/filler`,
+      );
+      return { warnings: [] };
+    };
+    expect(await failureOf(site.backUp("now", { exportState }))).to.include("system disk is full");
+    await sh(`umount /var/cache/cluster-os-backup; rm ${HOME}/large`);
+    expect(backupProblems(await site.record()).map(({ reason }) => reason)).to.deep.equal(["Failed"]);
+    expect(await sh("ls /nas/my*/data/*/")).to.equal(before);
+  });
+
   it("expires only the backups of this cluster and file system, despite a stale lock", async () => {
     await using repository = await open();
     const { host, connection, run, list } = repository;

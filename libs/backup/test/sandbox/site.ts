@@ -1,5 +1,6 @@
 /** A server inside sandbox.sh. Its snapshots are bind mounts, which keep inode numbers as CephFS does. */
 import { existsSync } from "node:fs";
+import { join } from "node:path";
 import {
   baseObjects,
   CLUSTER_CONFIGURATION_DEFAULTS,
@@ -18,6 +19,8 @@ import type { Source } from "../../src/drivers/source.ts";
 import { readRecord, type Api } from "../../src/drivers/store.ts";
 import { strictClient } from "../client.ts";
 
+export const LIBEXEC = join(import.meta.dirname, "../../../../infra/systemd/libexec");
+
 export async function sh(script: string): Promise<string> {
   return (await execa("bash", ["-ec", script])).stdout;
 }
@@ -31,6 +34,7 @@ export function sourceAt(path: string): Source {
     fsid: "a",
     wrapper: ["unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /srv/cluster-os; exec "$@"', path],
     hasStableInodes: true,
+    cutProgram: join(LIBEXEC, "storage-backup-part"),
     warnings: [],
     exists: async () => true,
     [Symbol.asyncDispose]: async () => {},

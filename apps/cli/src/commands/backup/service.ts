@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { WITHOUT_SHARED_LINKS } from "@cluster-os/api";
 import { RUN_MODES, runBackupService } from "@cluster-os/backup";
 import { UsageError } from "@cluster-os/std";
 import { Server } from "../../cluster/server.ts";
@@ -10,10 +12,19 @@ export const runService: Command = command({
   example: "now",
   isHidden: true,
   async run({ args: [word] }, context) {
-    const mode = RUN_MODES.find((one) => one === word);
+    const mode = [...RUN_MODES, "restore" as const].find((one) => one === word);
     if (!mode) throw new UsageError(`to back up, use: ${context.program} backup now`);
+    if (mode === "restore") restartWithoutLinks();
     const server = await Server.find(context);
     const { name } = await (await server.host.api()).status();
     await runBackupService({ api: server, node: name, clock: context.clock }, mode);
   },
 });
+
+/** On a node, replaces this process, so that neither it nor restic follows a link that another node puts among the downloads. */
+export function restartWithoutLinks(): void {
+  const [[program], marker] = [WITHOUT_SHARED_LINKS, "CLUSTER_OS_WITHOUT_LINKS"];
+  if (process.env[marker] !== undefined || process.getuid?.() !== 0 || !existsSync(program)) return;
+  const argv = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  process.execve?.(program, [...WITHOUT_SHARED_LINKS, ...argv], { ...process.env, [marker]: "1" });
+}

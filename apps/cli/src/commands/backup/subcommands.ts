@@ -3,14 +3,13 @@ import { openRepository, readRecord, readStored, requireSettings, takeSshErrors 
 import { CommandError, UsageError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { execa } from "execa";
+import type { Context } from "../../cluster/context.ts";
 import { Server } from "../../cluster/server.ts";
 import { command, OUTPUT, type Command } from "../../command-line/command.ts";
-import { openProgress } from "../../output/progress.ts";
-import { renderBackups, renderBackupStatus, statusOf } from "./views.ts";
+import { openLog } from "./log.ts";
+import { renderBackups, renderBackupStatus, statusOf, type BackupStatus } from "./views.ts";
 
 const FOLLOW_MS = 3000;
-/** How often a step's progress is repeated where lines cannot be rewritten. */
-const LOG_MS = 60_000;
 
 export const list: Command = command({
   summary: "list the backups on the target",
@@ -42,33 +41,45 @@ export const now: Command = command({
   summary: "back up now; the backup continues after Ctrl-C",
   flags: { "--check": "also read and verify all data on the target", ...OUTPUT },
   async run({ flags, print }, context) {
-    const server = await Server.find(context);
-    const settings = requireSettings(await readStored(server));
-    const unit = `cluster-os-backup@${flags.check ? "check" : "now"}.service`;
-    const startedAt = context.clock.wallTime();
-    context.stderr.write("Backing up. It continues if you press Ctrl-C or log out\n");
-    const ended = new AbortController();
-    const [{ exitCode }] = await Promise.all([
-      server.host.capture(["systemctl", "start", unit]).finally(() => ended.abort()),
-      follow(server, ended.signal),
-    ]);
-    const nowMs = context.clock.wallTime();
-    const result = statusOf(
-      settings,
-      backupRecordFor(settings.target, await readRecord(server), nowMs),
-      nowMs,
-    );
-    const problem = result.problems.find(({ at }) => exitCode === 0 || Date.parse(at) >= startedAt);
-    if (problem) throw new CommandError(problem.message);
-    if (exitCode !== 0) throw new CommandError("the backup did not finish", { log: `journalctl -u ${unit}` });
+    const result = await runUnit(flags.check ? "check" : "now", context);
     print(result, renderBackupStatus(result));
   },
 });
 
+export const repair: Command = command({
+  summary: "remove damage from the target, and back up again what was damaged",
+  details: ["It reads all data on the target. Older backups lose the damaged files that have changed since."],
+  flags: OUTPUT,
+  async run({ print }, context) {
+    const result = await runUnit("repair", context);
+    print(result, renderBackupStatus(result));
+  },
+});
+
+async function runUnit(instance: string, context: Context): Promise<BackupStatus> {
+  const server = await Server.find(context);
+  const settings = requireSettings(await readStored(server));
+  const unit = `cluster-os-backup@${instance}.service`;
+  const startedAt = context.clock.wallTime();
+  context.stderr.write(
+    `${instance === "repair" ? "Repairing" : "Backing up"}. It continues if you press Ctrl-C or log out\n`,
+  );
+  const ended = new AbortController();
+  const [{ exitCode }] = await Promise.all([
+    server.host.capture(["systemctl", "start", unit]).finally(() => ended.abort()),
+    follow(server, ended.signal),
+  ]);
+  const nowMs = context.clock.wallTime();
+  const result = statusOf(settings, backupRecordFor(settings.target, await readRecord(server), nowMs), nowMs);
+  const problem = result.problems.find(({ at }) => exitCode === 0 || Date.parse(at) >= startedAt);
+  if (problem) throw new CommandError(problem.message);
+  if (exitCode !== 0) throw new CommandError("the backup did not finish", { log: `journalctl -u ${unit}` });
+  return result;
+}
+
 async function follow(server: Server, ended: AbortSignal): Promise<void> {
   const { stderr, clock } = server.context;
-  const progress = openProgress(stderr, () => clock.now());
-  let logged = { phase: "", at: 0 };
+  const log = openLog(stderr, clock);
   while (
     await delay(FOLLOW_MS, ended).then(
       () => true,
@@ -76,15 +87,9 @@ async function follow(server: Server, ended: AbortSignal): Promise<void> {
     )
   ) {
     const running = runningBackup(await readRecord(server).catch(() => undefined), clock.wallTime());
-    if (!running) continue;
-    const [phase = ""] = running.step.split(":");
-    const line = `${running.node}: ${running.step}`;
-    progress.statusLines([line]);
-    if (stderr.isTerminal || (phase === logged.phase && clock.now() - logged.at < LOG_MS)) continue;
-    progress.step(line);
-    logged = { phase, at: clock.now() };
+    if (running) log.status(`${running.node}, ${running.step}`);
   }
-  progress.end();
+  log.end();
 }
 
 export const restic: Command = command({

@@ -8,12 +8,21 @@ import {
   isGroupLedgerName,
   userNameOf,
   type ClusterUserObject,
+  type RestoreRequest,
 } from "@cluster-os/api";
 import { resourceOfDefinition } from "@cluster-os/kube/resource";
 import { describeError, quantity } from "@cluster-os/std";
 import { imagesOf, kindOf, titleOf, type ClusterState } from "../../state/format.ts";
 import { ACCOUNTING_DATA, restoreAccounting } from "./accounting.ts";
-import { headingOf, namedBackup, predecessorBackup, type Choice } from "../../restore/choose.ts";
+import {
+  headingOf,
+  namedBackup,
+  partsOf,
+  predecessorBackup,
+  requestedBackup,
+  type Backup,
+  type Choice,
+} from "../../restore/choose.ts";
 import {
   download,
   measure,
@@ -22,17 +31,18 @@ import {
   requireSpace,
   sizeText,
   stageImages,
-  type Size,
 } from "./download.ts";
 import { planObjects, restoreObjects, type PlannedObject } from "./objects.ts";
 import type { Adjustments } from "../../restore/plan-objects.ts";
-import type { Session } from "./session.ts";
+import { gapsOf, overlaps, type Size } from "../../parts.ts";
+import type { Omissions, Session } from "./session.ts";
 import { readUidPlan, reserveUids } from "./uid-ledger.ts";
 import { Workspace } from "./workspace.ts";
 
 const USER_TREES: readonly string[] = ["home", "shared", "volumes"];
 /** The hub's database is left out. It is in use, and holds only sessions and the records of servers. */
 const TREES: readonly string[] = [...USER_TREES, "system/environments"];
+const ENTRIES = [...TREES, ACCOUNTING_DATA];
 const MAX_LISTED = 12;
 
 /**
@@ -40,14 +50,19 @@ const MAX_LISTED = 12;
  * writer, and an environment finds its image.
  */
 export async function restoreCluster(session: Session, choice: Choice): Promise<readonly string[]> {
-  const { call, progress } = session;
+  const request = await planClusterRestore(session, choice);
+  if (session.handOver) return session.handOver(request).then(() => []);
+  const { damaged, problems } = await runClusterRestore(session, choice.backups, request);
+  return [...damaged, ...problems];
+}
+
+async function planClusterRestore(session: Session, choice: Choice): Promise<RestoreRequest> {
   await using workspace = await Workspace.open(session.root, "cluster");
   const { unfinished } = workspace;
   const backup = namedBackup(choice, unfinished) ?? predecessorBackup(choice);
-  progress.statusLines(["reading the backup"]);
-  const state = await readState(session, backup);
-  const selection = { backup, directory: ".", entries: [...TREES, ACCOUNTING_DATA] };
-  const size = await measure(session, selection);
+  session.progress.statusLines(["reading the backup"]);
+  const { state } = await readState(session, backup, choice.backups);
+  const size = await measure(session, { backup, directory: ".", entries: ENTRIES });
   if (backup.id !== unfinished && choice.ignoreSpace !== true) await requireSpace(session, size);
   const adjustments = await readAdjustments(session, state);
   const objects = await planObjects(session, state, adjustments);
@@ -56,23 +71,49 @@ export async function restoreCluster(session: Session, choice: Choice): Promise<
   const hasDatabase = !hasFiles || existsSync(join(workspace.files, ACCOUNTING_DATA));
   const plan = describePlan({ state, size, objects, adjustments, occupied, hasDatabase });
   await session.approve([headingOf(backup, unfinished), ...plan], true);
+  return { backup: backup.id };
+}
 
+export async function runClusterRestore(
+  session: Session,
+  backups: readonly Backup[],
+  request: RestoreRequest,
+): Promise<Omissions> {
+  const { call, progress } = session;
+  await using workspace = await Workspace.open(session.root, "cluster");
+  const backup = requestedBackup(backups, request.backup);
+  const { state, from } = await readState(session, backup, backups);
   const uids = await call("reserve the UIDs", (client) => reserveUids(client, state));
   await workspace.start(backup.id);
-  await download(session, workspace, selection, uids);
+  const damaged = await download(
+    session,
+    workspace,
+    { backup, directory: ".", entries: ENTRIES },
+    { uids, backups },
+  );
+  if (from !== backup)
+    damaged.push(`the Kubernetes objects are damaged; those of backup ${from.id.slice(0, 8)} were restored`);
   await workspace.once("place", async () => {
     for (const tree of TREES) await moveIntoPlace(session, join(workspace.files, tree), tree, true);
     progress.step("restored the files");
   });
   const problems: string[] = [];
   const record = (error: unknown): void => void problems.push(describeError(error));
-  if (imagesOf(state.items).length > 0) await stageImages(session, backup).catch(record);
-  await restoreAccounting(session, workspace, backup, uids).catch(record);
+  if (imagesOf(state.items).length > 0)
+    damaged.push(...((await stageImages(session, from).catch(record)) ?? []));
+  const database = join(session.layout.files, ACCOUNTING_DATA);
+  const hasLoss =
+    workspace.damaged.some((path) => path.startsWith(database)) ||
+    gapsOf(partsOf(backup)).some((gap) => overlaps(gap, ACCOUNTING_DATA));
+  if (hasLoss) damaged.push("the accounting database is damaged, and was not restored");
+  else await restoreAccounting(session, workspace, backup, uids).catch(record);
+  const adjustments = await readAdjustments(session, state);
+  const objects = await planObjects(session, state, adjustments);
   const rejected = await restoreObjects(session, objects, { ...adjustments, uids });
   progress.step(`restored ${objects.length - rejected.length} of ${quantity(objects.length, "object")}`);
   problems.push(...rejected);
   if (problems.length === 0) await workspace.remove();
-  return problems;
+  return { damaged, problems };
 }
 
 function readAdjustments({ call }: Session, state: ClusterState): Promise<Adjustments> {

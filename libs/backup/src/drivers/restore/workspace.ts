@@ -11,6 +11,7 @@ const Journal = z.object({
   version: z.literal(1),
   backup: z.string(),
   done: z.array(z.string()),
+  damaged: z.array(z.string()).optional(),
 });
 type Journal = z.infer<typeof Journal>;
 
@@ -53,7 +54,16 @@ export class Workspace implements AsyncDisposable {
   }
 
   get files(): string {
-    return join(this.#directory, "files");
+    return this.path("files");
+  }
+
+  /** The paths in the backup that the finished steps could not read. */
+  get damaged(): readonly string[] {
+    return this.#journal?.damaged ?? [];
+  }
+
+  path(name: string): string {
+    return join(this.#directory, name);
   }
 
   /** Discards what was downloaded from another backup. */
@@ -67,14 +77,14 @@ export class Workspace implements AsyncDisposable {
     return this.#journal?.done.includes(step) ?? false;
   }
 
-  /** Runs a step, unless an earlier run has finished it. */
-  async once(step: string, run: () => Promise<void>): Promise<void> {
+  /** Runs a step, unless an earlier run has finished it. It can return damaged paths. */
+  async once(step: string, run: () => Promise<readonly string[] | void>): Promise<void> {
+    if (this.isDone(step)) return;
+    const found = (await run()) ?? [];
     const journal = this.#journal;
     if (!journal) throw new Error("the restore has not started");
-    if (this.isDone(step)) return;
-    await run();
     await runTool("flush the restored files", "sync", ["--file-system", this.#directory]);
-    await this.#save({ ...journal, done: [...journal.done, step] });
+    await this.#save({ ...journal, done: [...journal.done, step], damaged: [...this.damaged, ...found] });
   }
 
   /** The journal goes first, so that it never describes files that are partly deleted. */

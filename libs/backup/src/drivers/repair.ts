@@ -1,0 +1,82 @@
+/** Repairs a repository. `restic repair snapshots` would leave files with holes that no restore notices, so it only lists them here. */
+import { appendFile, mkdtempDisposable, writeFile } from "node:fs/promises";
+import { BackupError, hasReason } from "../errors.ts";
+import { INCOMPLETE_TAG } from "../parts.ts";
+import { quotedPatternLine } from "../patterns.ts";
+import { CACHE, privateDirectory } from "./connect.ts";
+import type { RunLock } from "./lock.ts";
+import { CHECK, startStep } from "./maintain.ts";
+import type { Repository } from "./repository.ts";
+
+const LOST_FILES = "/var/lib/cluster-os-backup/lost-files";
+const NEW_TARGET = "a new target, with cluster-os backup setup";
+
+/** Afterwards restic knows which data is missing, and the next backup stores it again if a present file has it. */
+export async function removeDamagedData({ run }: Repository, lock: RunLock): Promise<void> {
+  await run(["repair", "index"], startStep(lock, "rebuilding the index"));
+  const packs: string[] = [];
+  const onError = (line: string): void =>
+    void packs.push(...(/^restic repair packs (.*)/.exec(line)?.[1]?.split(" ") ?? []));
+  await run([...CHECK, "--read-data"], startStep(lock, "checking the repository"), { onError }).catch(
+    (error: unknown) => {
+      if (!hasReason(error, "Damaged")) throw error;
+    },
+  );
+  while (packs.length > 0) {
+    // restic leaves a copy of each pack in its working directory.
+    await using copies = await mkdtempDisposable(`${CACHE}/packs-`);
+    const wrapper = ["env", `--chdir=${copies.path}`];
+    await run(["repair", "packs", ...packs.splice(0, 10)], startStep(lock, "saving intact data"), {
+      wrapper,
+    });
+  }
+}
+
+/** Removes the files whose data is still missing from the backups that had them, and marks those as incomplete. Returns warnings. */
+export async function removeLostFiles(
+  repository: Repository,
+  lock: RunLock,
+  node: string,
+): Promise<string[]> {
+  const { run } = repository;
+  lock.report("removing lost files from older backups");
+  using resources = new DisposableStack();
+  const patterns = `${await privateDirectory(resources)}/patterns`;
+  const first = await findLosses(repository, []);
+  if (first.size > 0) await run(["tag", `--add=${INCOMPLETE_TAG}`, ...first.keys()]);
+  // restic names the files of equal directories only once, so one round may not find all.
+  for (let losses = first; losses.size > 0 && (losses = await findLosses(repository, [])).size > 0;)
+    for (const id of losses.keys()) {
+      const { heading = "", paths = [] } = (await findLosses(repository, [id])).get(id) ?? {};
+      if (paths.length === 0)
+        throw new BackupError("Damaged", `restic cannot repair its snapshot ${id}`, NEW_TARGET);
+      await appendFile(LOST_FILES, [heading, ...paths.map((path) => `  "${path}"`), ""].join("\n"));
+      await writeFile(patterns, Buffer.concat(paths.map(quotedPatternLine)));
+      await run(
+        paths.includes("/") ? ["forget", id] : ["rewrite", "--forget", `--exclude-file=${patterns}`, id],
+      );
+    }
+  await run(CHECK, startStep(lock, "checking the repository")).catch((error: unknown) => {
+    throw hasReason(error, "Damaged") ? new BackupError("Damaged", error.detail, NEW_TARGET) : error;
+  });
+  return first.size > 0 ? [`older backups have lost files; ${LOST_FILES} on ${node} lists them`] : [];
+}
+
+interface Loss {
+  readonly heading: string;
+  /** As Go quotes them. */
+  readonly paths: string[];
+}
+
+/** The damaged snapshots among `ids`, or among all, by their short IDs. */
+async function findLosses({ run }: Repository, ids: readonly string[]): Promise<Map<string, Loss>> {
+  const losses = new Map<string, Loss>();
+  let current: Loss = { heading: "", paths: [] };
+  await run(["repair", "snapshots", "--dry-run", ...ids], (line) => {
+    if (line.startsWith("snapshot ")) current = { heading: line, paths: [] };
+    if (/^would (save|delete)/.test(line)) losses.set(current.heading.slice(9, 17), current);
+    const path = /^ {2}(?:file|dir) "(.*)": [a-z ]+$/.exec(line)?.[1];
+    if (path !== undefined) current.paths.push(path);
+  });
+  return losses;
+}
