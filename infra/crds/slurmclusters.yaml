@@ -415,7 +415,7 @@ spec:
                     - Pool
                     - Fixed
                 storageCaches:
-                  description: "Scaled: each node reserves a sixteenth of its memory above 8 GiB, at most 4 GiB, for the caches of shared storage, unless `resources.memoryPercent` is set. A change applies to running jobs, and drains those nodes in turn. If absent, the current mode stays: Scaled in a new cluster, Minimal in an upgraded one."
+                  description: "Scaled: each node reserves a sixteenth of its memory above 8 GiB, at most 4 GiB, for the caches of shared storage, unless `resources.memoryPercent` is set. In the pool, a possible server reserves half as much again for backups. A change applies to running jobs, and drains those nodes in turn. If absent, the current mode stays: Scaled in a new cluster, Minimal in an upgraded one."
                   type: string
                   enum:
                     - Scaled

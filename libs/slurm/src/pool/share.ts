@@ -44,7 +44,9 @@ export function pooledShareOf(node: SlurmNode, spec: SlurmClusterSpec): PooledSh
 
 function divideMemory(node: SlurmNode): Record<"memoryMib" | "hostMib" | "allowanceMib", number> {
   const extra = Math.floor(Math.max(0, node.memoryMib - LARGE_NODE.fromMib) * LARGE_NODE.fraction);
-  const host = RESERVE.system + (node.avoidsStorage ? 0 : RESERVE.storage + (node.cacheMib ?? 0)) + extra;
+  const { cacheMib = 0 } = node;
+  const backup = node.avoidsControlPlane ? 0 : Math.floor(cacheMib / 2);
+  const host = RESERVE.system + (node.avoidsStorage ? 0 : RESERVE.storage + cacheMib) + backup + extra;
   const pods = RESERVE.systemPods + (node.avoidsControlPlane ? 0 : RESERVE.controlPlane) + extra;
   const usable = node.memoryMib - RESERVE.evictionThreshold;
   const memoryMib = Math.max(1, usable - host - pods, Math.min(SMALLEST_MIB, Math.floor(node.memoryMib / 4)));

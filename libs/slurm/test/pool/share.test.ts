@@ -31,10 +31,11 @@ describe("a node in the pool", () => {
       return hostMib(after!) - hostMib(before!);
     };
     for (const sharing of ["Pool", "Fixed"])
-      expect([8, 16, 512].map((gib) => cost({ memoryMib: gib * 1024 }, sharing))).to.deep.equal([
-        0, 512, 4096,
-      ]);
-    expect(cost({ memoryMib: 65_536, avoidsStorage: true })).to.equal(0);
+      expect(
+        [8, 16, 512].map((gib) => cost({ memoryMib: gib * 1024, avoidsControlPlane: true }, sharing)),
+      ).to.deep.equal([0, 512, 4096]);
+    expect(cost({ memoryMib: 65_536, avoidsStorage: true, avoidsControlPlane: true })).to.equal(0);
+    expect(cost({ memoryMib: 16_384, avoidsStorage: true }), "for backups").to.equal(256);
   });
 
   it("accounts for every MiB once", () => {

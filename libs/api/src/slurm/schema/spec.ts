@@ -119,7 +119,7 @@ export const SlurmClusterSpecSchema = withRules(
       .enum(["Scaled", "Minimal"])
       .optional()
       .describe(
-        "Scaled: each node reserves a sixteenth of its memory above 8 GiB, at most 4 GiB, for the caches of shared storage, unless `resources.memoryPercent` is set. A change applies to running jobs, and drains those nodes in turn. If absent, the current mode stays: Scaled in a new cluster, Minimal in an upgraded one.",
+        "Scaled: each node reserves a sixteenth of its memory above 8 GiB, at most 4 GiB, for the caches of shared storage, unless `resources.memoryPercent` is set. In the pool, a possible server reserves half as much again for backups. A change applies to running jobs, and drains those nodes in turn. If absent, the current mode stays: Scaled in a new cluster, Minimal in an upgraded one.",
       ),
     jobConfinement: z
       .enum(["Enabled", "Disabled"])
