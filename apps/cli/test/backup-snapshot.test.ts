@@ -36,6 +36,15 @@ describe("backup snapshot", () => {
     expect(await taken.exists()).to.equal(false);
   });
 
+  it("gives an unfinished backup its snapshot again, or a new one if that is gone", async () => {
+    const kept = "backup-2020-01-01T000000Z";
+    const run = async (action: string): Promise<string[]> => (action === "list" ? [kept] : []);
+    expect(await takeBackupSnapshot(run, kept)).to.include({ name: kept });
+    expect((await takeBackupSnapshot(run, "gone")).name)
+      .to.match(/^backup-/)
+      .and.not.equal(kept);
+  });
+
   it("gives a backup the live files, with a warning, only if storage is full", async () => {
     const failing = (reason: string) =>
       takeBackupSnapshot(async (action) => (action === "create" ? Promise.reject(new Error(reason)) : []));

@@ -72,6 +72,7 @@ const SYMPTOMS: readonly (readonly [RegExp, BackupReason])[] = [
     /repository contains errors|ciphertext verification|invalid data returned|is damaged|not found in (repository|index)|unknown blob|restic repair/i,
     "Damaged",
   ],
+  [/<data\/\w+>.*(no such file|does not exist|too short)/, "Damaged"],
 ];
 
 export function explainRestic(exitCode: number | undefined, stderr: string): BackupError {

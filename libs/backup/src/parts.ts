@@ -76,14 +76,14 @@ export function partOf(snapshot: Snapshot): Part {
   return { id: snapshot.id, from, to, files, bytes };
 }
 
-/** The backups of all clusters, oldest first. `files` is the path of the shared file system in a snapshot. */
-export function backupsOf(snapshots: readonly Snapshot[], host: string, files: string): ListedBackup[] {
+/** The backups of all clusters, oldest first. `state` is the path of the cluster's state in a snapshot. */
+export function backupsOf(snapshots: readonly Snapshot[], host: string, state: string): ListedBackup[] {
   const groups = Map.groupBy(snapshots, (one) => `${one.hostname} backup-${tagOf(one, "backup")}`);
   const backups = snapshots.filter(({ hostname }) => hostname.startsWith(HOST_PREFIX));
   return backups
     .map((last) => {
       const key = `${PART_PREFIX}${last.hostname} ${backupTag(last.time)}`;
-      const members = last.paths.includes(files) ? [last] : inOrder(groups.get(key) ?? []);
+      const members = last.paths.join() === state ? inOrder(groups.get(key) ?? []) : [last];
       const parts = members.map(partOf);
       const all = [...new Set([...members, last])];
       return {

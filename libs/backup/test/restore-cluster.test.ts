@@ -260,4 +260,19 @@ describe("restoring a cluster, with real API servers and restic", function () {
       await get("senv science", "{.status.id},{.status.conditions[0].status},{.metadata.annotations}"),
     ).to.equal("0123456789abcdef,True,");
   });
+
+  it("leaves out a damaged database, and takes damaged objects from an older backup", async () => {
+    await site.shell(`mkdir -p old/system/slurm-accounting/data; head -c 1M /dev/urandom >old/system/slurm-accounting/data/table
+      echo >>state/state.json; echo changed >old/home/ada/text`);
+    const backups = [...choice.backups, await site.backUp(false)];
+    await site.shell("rm $(ls -S repository/data/*/* | head -1)");
+    const problems = (await restoreCluster(session, { backups })).join("\n");
+    expect(problems)
+      .to.include(`ada/text" is damaged; backup ${backups[0]?.id.slice(0, 8)}`)
+      .and.include("the Kubernetes objects are damaged")
+      .and.include("the accounting database is damaged");
+    expect(await site.shell("cd new; cat home/ada/text; ls system")).to.equal(
+      "old\nedited\nenvironments\nrestore",
+    );
+  });
 });

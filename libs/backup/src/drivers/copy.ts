@@ -5,7 +5,6 @@ import { parseJson } from "@cluster-os/std";
 import { z } from "zod";
 import { BackupError, hasReason } from "../errors.ts";
 import {
-  backupsOf,
   backupTag,
   BYTES_PER_FILE,
   INCOMPLETE_TAG,
@@ -66,7 +65,7 @@ export async function copySnapshot(
   now: string,
 ): Promise<Size & Counts & { readonly id: string; readonly at: string }> {
   const { repository, source, lock } = copy;
-  const { snapshots } = await repository.snapshots();
+  const { snapshots, backups } = await repository.snapshots();
   const stored = lock.record.unfinished;
   const finished = (stored?.parts ?? []).flatMap((id) => snapshots.filter((one) => one.id.startsWith(id)));
   const isResumed =
@@ -78,7 +77,7 @@ export async function copySnapshot(
   const { at } = progress;
   const isOwn = ({ tags }: { tags: string[] }): boolean => tags.includes(backupTag(at));
   const done: Part[] = finished.filter(isOwn).map(partOf);
-  const last = backupsOf(snapshots, repository.host, FILES).findLast((one) => one.isOwn);
+  const last = backups.findLast((one) => one.isOwn);
   const earlier = [...(last?.parts ?? []), ...finished.filter((one) => !isOwn(one)).map(partOf)];
   const report = ({ files, bytes }: Size): void => {
     const total = sumOf([...done, { files, bytes }]);

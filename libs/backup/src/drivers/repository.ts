@@ -75,7 +75,7 @@ export async function openTarget(
       onError,
     });
     const all = z.array(Snapshot).parse(JSON.parse(lines.join("\n")));
-    return { snapshots: all, backups: backupsOf(all, host, BACKUP_LAYOUT.files), isWhole };
+    return { snapshots: all, backups: backupsOf(all, host, BACKUP_LAYOUT.state), isWhole };
   };
   const list = async (): Promise<ListedBackup[]> => (await snapshots()).backups;
   return { host, connection, run, snapshots, list, [Symbol.asyncDispose]: async () => resources.dispose() };

@@ -75,7 +75,7 @@ describe("backups in parts", function () {
       root: "/new",
       imageStaging: "",
       libexec: LIBEXEC,
-      call: site.api.call,
+      call: site.api.call.bind(site.api),
       retryMs: 200,
     };
     const open = async () => ({
@@ -101,8 +101,8 @@ describe("backups in parts", function () {
     await changeRecord(site.api, (live) => live && { ...live, restore });
   }
 
-  /** Overwrites 16 bytes of the blob. */
-  async function damage(blob: string): Promise<string> {
+  /** Overwrites 16 bytes of each blob. */
+  async function damage(...wanted: readonly string[]): Promise<void> {
     const restic = `RESTIC_PASSWORD=${password} restic --no-cache --no-lock -r '/nas/my backups'`;
     const indexes = await sh(`for id in $(${restic} list index); do ${restic} cat index $id; echo; done`);
     type Index = { packs: { id: string; blobs: { id: string; offset: number }[] }[] };
@@ -110,11 +110,10 @@ describe("backups in parts", function () {
       .split("\n")
       .filter(Boolean)
       .flatMap((line) => (JSON.parse(line) as Index).packs))
-      for (const { offset } of blobs.filter((one) => one.id === blob))
-        return sh(
-          `pack=$(ls ${PACKS}/${id}); dd if=/dev/zero of="$pack" bs=1 count=16 seek=${offset + 16} conv=notrunc; rm -rf /var/cache/cluster-os-backup/*; echo "$pack"`,
+      for (const { offset } of blobs.filter((one) => wanted.includes(one.id)))
+        await sh(
+          `pack=$(ls ${PACKS}/${id}); dd if=/dev/zero of="$pack" bs=1 count=16 seek=${offset + 16} conv=notrunc; rm -rf /var/cache/cluster-os-backup/*`,
         );
-    return expect.fail(`no pack holds ${blob}`);
   }
   const blobOf = (path: string): Promise<string> => sh(`sha256sum <${path} | cut -c-64`);
 
@@ -213,7 +212,7 @@ describe("backups in parts", function () {
     const changed = [...odd, `${HOME}/ada/work/lib1`];
     for (const path of changed) await sh(`head -c 100 /dev/urandom >${path}`);
     await backUp();
-    for (const path of [...changed, `${HOME}/ada/flat/7`]) await damage(await blobOf(path));
+    await damage(...(await Promise.all([...changed, `${HOME}/ada/flat/7`].map(blobOf))));
     await request((await newest()).id);
     expect((await runJob()).result).to.deep.equal({ damaged: 8, problems: 0 });
     const lines = (await report()).split("\n");

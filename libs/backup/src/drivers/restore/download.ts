@@ -50,8 +50,7 @@ export async function readState(
     return { state: parseState(lines.join("\n")), from: backup };
   } catch (error) {
     const [older] = olderBackups(backups, backup);
-    if (!older || !(hasReason(error, "Damaged") || /not found|does not exist/.test(String(error))))
-      throw error;
+    if (!older || !(hasReason(error, "Damaged") || /path .* not found/.test(String(error)))) throw error;
     return readState(session, older, backups);
   }
 }
