@@ -32,7 +32,7 @@ endif
 # apt and npm must not run at the same time.
 .NOTPARALLEL:
 .PHONY: help help-all deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-snapshots bench-jupyter bench-environments bench-stick clean \
-	go k3s-program test-k3s bench-addons bench-mpi bench-pool bench-flush bench-home bench-shutdown bench-backup test-full test-slurm test-compat test-conformance test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
+	go k3s-program test-k3s bench-addons bench-mpi bench-pool bench-flush bench-home bench-shutdown bench-backup bench-backup-scale test-full test-slurm test-compat test-conformance test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
 	image usb check-config test-usb test-usb-disks test-usb-pcs test-netboot test-arm64 test-vlan bench-netboot test-vm-all test-vm-jobs test-vm-storage release release-check-tag release-sources release-assets verify-prereqs install-prereqs packer-validate packer-build
 
 # "make help" shows these. "make help-all" shows every target that has a description, under the heading above it.
@@ -215,6 +215,9 @@ bench-formation: deps ## Measure cluster formation and the idle daemons' resourc
 
 bench-backup: deps ## Compare a backup with restic run by hand, in the running lab (as root)
 	node --conditions=@cluster-os/source bench/src/backup.ts
+
+bench-backup-scale: node ## Back up and restore 100,000 local files, and ten times as many (as root)
+	node --conditions=@cluster-os/source bench/src/backup-scale.ts
 
 bench-kube: deps ## Measure how soon informers see a change after each fault
 	node --conditions=@cluster-os/source bench/src/reflector.ts
