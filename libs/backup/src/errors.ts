@@ -99,7 +99,7 @@ export function explainRestic(exitCode: number | undefined, stderr: string): Bac
     ? new BackupError(
         "Failed",
         "restic was killed, probably for lack of memory",
-        "the command on a server with more memory",
+        "the command on a server with more memory, or restore one directory at a time",
       )
     : new BackupError("Failed", `restic failed: ${stderr.trim()}`);
 }

@@ -60,7 +60,7 @@ export async function connect(
       TMPDIR: CACHE,
       // For `--time`.
       TZ: "UTC",
-      // restic frees memory to stay below this. A server's reserve has the part that grows, and the unit has the hard limit.
+      // restic frees memory to stay below this. A server's reserve has the part that grows.
       GOMEMLIMIT: `${384 + Math.floor(storageCacheMib(totalmem() / 2 ** 20) / 2)}MiB`,
       // Each snapshot and mount has its own device number, which would make every directory look changed.
       RESTIC_FEATURES: "device-id-for-hardlinks",
