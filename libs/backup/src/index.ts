@@ -3,7 +3,7 @@ export { formatDisk } from "./drivers/format-disk.ts";
 export { BACKUP_LAYOUT, openRepository } from "./drivers/repository.ts";
 export { takeSshErrors } from "./drivers/restic.ts";
 export { restoreCluster } from "./drivers/restore/cluster.ts";
-export { recordDamage, RESTORE_REPORT } from "./drivers/restore/job.ts";
+export { RESTORE_REPORT } from "./drivers/restore/job.ts";
 export { restorePath, sharedPathOf } from "./drivers/restore/path.ts";
 export type { Session } from "./drivers/restore/session.ts";
 export { RUN_MODES } from "./drivers/run.ts";
@@ -16,6 +16,5 @@ export {
   type SnapshotProgram,
 } from "./drivers/snapshot.ts";
 export { changeRecord, readRecord, readStored, requireSettings, type BackupSecret } from "./drivers/store.ts";
-export { hasReason } from "./errors.ts";
 export type { ListedBackup } from "./parts.ts";
 export type { Choice } from "./restore/choose.ts";

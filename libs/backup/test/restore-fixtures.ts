@@ -87,7 +87,7 @@ export class RestoreSite {
       libexec: LIBEXEC,
       call: (what) => Promise.reject(new Error(`there is no API to ${what}`)),
       retryMs: 200,
-      progress: { step: () => {}, statusLines: () => {}, end: () => {} },
+      progress: { step: () => {}, statusLines: () => {} },
       approve: async (plan) => void (this.plan = plan.join("\n")),
       ...overrides,
     };

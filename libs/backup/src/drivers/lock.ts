@@ -58,7 +58,7 @@ export async function takeLock(
     if (!stored) return giveUp("its lock expired or the target was changed");
     deadline.refresh();
     // A renewal that started earlier can end later, so it must not undo the results.
-    record = { ...record, damage: stored.damage, ...results };
+    record = { ...record, damage: stored.damage, restore: stored.restore, ...results };
   };
   let renewing: Promise<unknown> | undefined;
   const timer = setInterval(() => {

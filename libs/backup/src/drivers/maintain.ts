@@ -36,10 +36,16 @@ export async function maintain(
     await checkInSlices(repository, lock, checked.part);
     await lock.save({ lastCheck: checked, checking: undefined, isPruneDue: true });
   }
-  // A restore can have found damage meanwhile.
-  if (lock.record.damage) return;
+  const { snapshots, backups, isWhole } = await repository.snapshots();
+  // A restore can have found damage meanwhile. It holds no lock between parts, and its backup must outlast it.
+  if (!isWhole || lock.record.damage || (lock.record.restore && !lock.record.restore.result)) return;
   const onLine = startStep(lock, "removing expired backups");
-  await markIncomplete(repository);
+  // Retention sees only a backup's last snapshot, which must therefore show that a part is lost or incomplete.
+  const marked = snapshots.filter(({ tags }) => tags.includes(INCOMPLETE_TAG)).map(({ id }) => id);
+  const unmarked = backups.filter(
+    ({ id, isOwn, isComplete }) => isOwn && !isComplete && !marked.includes(id),
+  );
+  if (unmarked.length > 0) await run(["tag", `--add=${INCOMPLETE_TAG}`, ...unmarked.map(({ id }) => id)]);
   // Only a backup of the same cluster and file system replaces another, and an incomplete one never replaces a complete one.
   await run(["forget", `--host=${host}`, "--group-by=host,tags", ...KEEP]);
   await removeUnusedParts(repository, lock);
@@ -57,17 +63,6 @@ async function checkInSlices({ run }: Repository, lock: RunLock, part: number): 
     await run([...CHECK, subset], startStep(lock, `checking the repository (${done + 1} of ${of})`));
     await lock.save({ checking: { done: done + 1, of } });
   }
-}
-
-/** Retention sees only a backup's last snapshot, which must therefore show that a part is lost or incomplete. */
-async function markIncomplete({ run, snapshots }: Repository): Promise<void> {
-  const listing = await snapshots();
-  const marked = listing.snapshots.filter(({ tags }) => tags.includes(INCOMPLETE_TAG)).map(({ id }) => id);
-  const ids = listing.backups.filter(
-    ({ id, isOwn, isComplete }) => isOwn && !isComplete && !marked.includes(id),
-  );
-  if (ids.length > 0 && listing.isWhole)
-    await run(["tag", `--add=${INCOMPLETE_TAG}`, ...ids.map(({ id }) => id)]);
 }
 
 export async function removeUnusedParts({ run, snapshots, host }: Repository, lock: RunLock): Promise<void> {

@@ -60,9 +60,12 @@ export async function openTarget(
     const attempt = (...more: string[]): Promise<void> =>
       runRestic(connection, [...more, ...args], { onLine, signal, ...options });
     await attempt().catch((error: unknown) => {
+      if (!["restore", "dump"].includes(args[0] ?? "")) throw error;
+      // One damaged index file stops every read. The packs hold what it listed.
+      if (/<index\/\w+>\): invalid data/.test(String(error)))
+        return run(["repair", "index"]).then(() => attempt());
       // A full or read-only target cannot store a lock, but must remain readable.
-      if (!["restore", "dump"].includes(args[0] ?? "") || !hasReason(error, "TargetFull", "AccessDenied"))
-        throw error;
+      if (!hasReason(error, "TargetFull", "AccessDenied")) throw error;
       return attempt("--no-lock");
     });
   };

@@ -87,7 +87,7 @@ describe("backups in parts", function () {
     return (await site.record()).restore ?? expect.fail();
   }
 
-  async function request(backup: string, path = "home/ada"): Promise<void> {
+  async function request(backup: string, path = "home/ada", at = new Date()): Promise<void> {
     await sh("rm -rf /new/home; mkdir -p /new/{home,system}");
     const progress = {
       runs: 0,
@@ -95,7 +95,7 @@ describe("backups in parts", function () {
       step: "",
       steps: [],
       stepCount: 0,
-      renewedAt: new Date().toISOString(),
+      renewedAt: at.toISOString(),
     };
     const restore = { id: randomUUID(), node: "n-a", request: { backup, path, to: "home/ada" }, ...progress };
     await changeRecord(site.api, (live) => live && { ...live, restore });
@@ -204,6 +204,37 @@ describe("backups in parts", function () {
     expect((await check).signal).to.equal("SIGKILL");
   });
 
+  it("are not restored unasked days after an interruption", async () => {
+    await request((await newest()).id, "home/ada/work", new Date(Date.now() - 4 * 86_400_000));
+    expect((await runJob()).result?.error).to.include("repeat the command");
+    expect(await sh("ls /new/home")).to.equal("");
+  });
+
+  it("are not put in place after a cancellation", async () => {
+    await request((await newest()).id, "home/ada/flat/7");
+    const result = { error: "cancelled" };
+    const restic: Restic = async (...call) => {
+      await repository.run(...call);
+      await changeRecord(
+        site.api,
+        (live) => live?.restore && { ...live, restore: { ...live.restore, result } },
+      );
+      // The unit reads the record every three seconds.
+      await sh("sleep 8");
+    };
+    expect((await runJob("n-a", restic)).result).to.deep.equal(result);
+    expect(await sh("ls /new/home")).to.equal("");
+  });
+
+  it("are restored although an index file and another snapshot are damaged", async () => {
+    const { id } = await newest();
+    await request(id, "home/ada/flat/7");
+    await sh(`cd /nas/my*; echo bad >snapshots/${"0".repeat(64)}; rm -rf /var/cache/cluster-os-backup/*
+      dd if=/dev/zero of=index/$(ls index | head -1) bs=1 count=16 seek=40 conv=notrunc`);
+    expect((await runJob()).result).to.deep.equal({ damaged: 0, problems: 0 });
+    expect(await sh("cat /new/home/ada; rm /nas/my*/snapshots/00000000*")).to.equal("flat 7");
+  });
+
   it("withhold and list damaged files under all their names, with the backup that has them whole", async () => {
     const older = await newest();
     const odd = [String.raw`$'not\xffutf8'`, String.raw`$'new\nline'`, "'$HOME '", "'*'"].map(
@@ -288,12 +319,16 @@ describe("backups in parts", function () {
     expect(snapshots.find((one) => one.id === marked?.id)?.tags).to.include("incomplete");
   });
 
-  it("continue an interrupted weekly check, and prune afterwards", async () => {
+  it("continue an interrupted weekly check, and prune once no restore is unfinished", async () => {
+    await request((await newest()).id);
     const interrupted = { lastCheck: undefined, checking: { done: 2, of: 3 } };
     await changeRecord(site.api, (live) => live && { ...live, ...interrupted });
     await sh(
       `cp /usr/bin/restic /restic; printf '#!/bin/sh\\necho "$*" >>/calls; exec /restic "$@"' >/usr/bin/restic`,
     );
+    expect(await backUp()).to.include({ isPruneDue: true });
+    expect(await sh("cat /calls")).to.not.include(" forget ");
+    await changeRecord(site.api, (live) => live && { ...live, restore: undefined });
     expect(await backUp()).to.not.have.any.keys("checking", "isPruneDue");
     expect(await sh("grep -oE 'subset=.*| prune$' /calls")).to.equal("subset=25/36\n prune");
   });

@@ -1,12 +1,4 @@
-import {
-  hasReason,
-  openSession,
-  recordDamage,
-  restoreCluster,
-  restorePath,
-  sharedPathOf,
-  type Session,
-} from "@cluster-os/backup";
+import { openSession, restoreCluster, restorePath, sharedPathOf, type Session } from "@cluster-os/backup";
 import { CommandError, UsageError } from "@cluster-os/std";
 import { Server } from "../../cluster/server.ts";
 import { command, type Command } from "../../command-line/command.ts";
@@ -39,11 +31,7 @@ export const restore: Command = command({
     if (flags.cancel) return cancelRestore(server);
     const running = await unfinishedRestore(server, { path: source, to: target, from: flags.from });
     if (running) return followRestore(server, running);
-    const options = {
-      api: server,
-      node: (await (await server.host.api()).status()).name,
-      clock: context.clock,
-    };
+    const { name } = await (await server.host.api()).status();
     await using opened = await openSession(server);
     const choice = { backups: opened.backups, from: flags.from, ignoreSpace: flags["ignore-space"] };
     const progress = openProgress(context.stdout, () => context.clock.now());
@@ -58,15 +46,12 @@ export const restore: Command = command({
           hint: "the same command with --yes",
         });
       },
-      handOver: async (request) => followRestore(server, await startRestore(server, options.node, request)),
+      handOver: async (request) => followRestore(server, await startRestore(server, name, request)),
     };
     try {
       await (path === undefined
         ? restoreCluster(session, choice)
         : restorePath(session, choice, path, flags.to));
-    } catch (error) {
-      if (hasReason(error, "Damaged")) await recordDamage(options, error);
-      throw error;
     } finally {
       progress.end();
     }

@@ -16,6 +16,11 @@ export const RESTORE_REPORT = "system/restore/report";
 const RENEW_MS = 3000;
 /** After a power cut, storage or the target may not be back yet. */
 const RESUME_ATTEMPTS = 12;
+/** Outlasts a weekend. Later, the restore could replace files that nobody saw when the plan was confirmed. */
+const RESUME_MS = 3 * 86_400_000;
+const EXPIRED = {
+  error: "the restore was interrupted over three days ago; repeat the command to continue it",
+};
 
 export interface OpenedSession extends AsyncDisposable {
   readonly session: Omit<Session, "progress" | "approve">;
@@ -29,12 +34,15 @@ export async function runRestoreJob(
 ): Promise<void> {
   const { api, node, clock } = options;
   const now = (): string => new Date(clock.wallTime()).toISOString();
-  const claimed = await changeRecord(api, (live) =>
-    live?.restore && isRestoreDue(live, node, clock.wallTime())
-      ? { ...live, restore: { ...live.restore, node, renewedAt: now(), runs: live.restore.runs + 1 } }
-      : undefined,
-  );
-  if (!claimed?.restore) return;
+  const claimed = await changeRecord(api, (live) => {
+    if (!live?.restore || !isRestoreDue(live, node, clock.wallTime())) return undefined;
+    const result = clock.wallTime() - Date.parse(live.restore.renewedAt) > RESUME_MS ? EXPIRED : undefined;
+    return {
+      ...live,
+      restore: { ...live.restore, node, renewedAt: now(), runs: live.restore.runs + 1, result },
+    };
+  });
+  if (!claimed?.restore || claimed.restore.result) return;
   let job: RestoreJob = claimed.restore;
   const cancel = new AbortController();
   const publish = async (): Promise<void> => {
@@ -53,25 +61,19 @@ export async function runRestoreJob(
       .finally(() => (publishing = undefined));
   }, RENEW_MS);
   const progress: Session["progress"] = {
-    step: (line) =>
-      void (job = {
-        ...job,
-        steps: [...job.steps, line].slice(-50),
-        stepCount: job.stepCount + 1,
-        failures: 0,
-      }),
+    step(line) {
+      // Only restic gets the signal, and a cancelled restore must not go on to replace files.
+      cancel.signal.throwIfAborted();
+      const steps = [...job.steps, line.slice(0, 2000)].slice(-50);
+      job = { ...job, steps, stepCount: job.stepCount + 1, failures: 0 };
+    },
     statusLines: ([step = ""]) => void (job = { ...job, step }),
-    end: () => {},
   };
   try {
     await using opened = await open(AbortSignal.any([shutdown, cancel.signal]));
     const session = { ...opened.session, progress, approve: () => Promise.resolve() };
-    const result = await restore(
-      options,
-      { ...session, restic: waitingForLocks(session) },
-      opened.backups,
-      job,
-    );
+    const waiting = { ...session, restic: waitingForLocks(session) };
+    const result = await restore(options, waiting, opened.backups, job);
     job = { ...job, result };
   } catch (error) {
     if (shutdown.aborted) return;
@@ -109,7 +111,7 @@ async function restore(
   return { damaged: damaged.length, problems: problems.length };
 }
 
-export async function recordDamage(
+async function recordDamage(
   { api, node, clock }: LockOptions,
   { reason, message }: BackupError,
 ): Promise<void> {

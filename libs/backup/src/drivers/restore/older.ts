@@ -2,6 +2,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { parseJson } from "@cluster-os/std";
 import { z } from "zod";
+import { hasReason } from "../../errors.ts";
 import { overlaps } from "../../parts.ts";
 import { literalPattern, patternLine } from "../../patterns.ts";
 import { olderBackups, partsOf, type Backup } from "../../restore/choose.ts";
@@ -41,7 +42,10 @@ export async function findWhole(
         if (found.has(item)) restored.add(item);
       };
       const args = [part.id, "--verbose=2", `--include-file=${patterns}`];
-      const damaged = await fetchIntact(session, args, target, onLine).catch(() => wanted);
+      const damaged = await fetchIntact(session, args, target, onLine).catch((error: unknown) => {
+        if (!hasReason(error, "Damaged", "Failed")) throw error;
+        return wanted;
+      });
       for (const path of damaged)
         for (let name = path; name !== "/"; name = join(name, "..")) restored.delete(name);
       for (const path of wanted) if (restored.has(path)) found.set(path, older);

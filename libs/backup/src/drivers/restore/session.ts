@@ -34,7 +34,6 @@ export interface Session {
     step(what: string): void;
     /** Replaces the live status lines. */
     statusLines(lines: readonly string[]): void;
-    end(): void;
   };
   /** Shows the plan. Throws unless the restore may proceed. */
   readonly approve: (plan: readonly string[], overwrites: boolean) => Promise<void>;
@@ -42,12 +41,13 @@ export interface Session {
   readonly handOver?: (request: RestoreRequest) => Promise<void>;
 }
 
-/** Removes the locks of dead processes, and waits while another one has exclusive use of the repository. */
+/** Removes the locks of dead processes, and waits while another one has exclusive use of the repository. Every read takes a lock, because a prune beside it would look like damage. */
 export function waitingForLocks({ restic, progress, retryMs }: Session): Restic {
-  return async (...call) => {
+  return async (args, ...rest) => {
+    const locking = args.filter((word) => word !== "--no-lock");
     for (;;) {
       try {
-        return await restic(...call);
+        return await restic(locking, ...rest);
       } catch (error) {
         if (!hasReason(error, "Locked")) throw error;
       }
