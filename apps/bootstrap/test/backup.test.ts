@@ -135,6 +135,15 @@ describe("the backup disk", () => {
       expect(await openBackupDisk(peers).then(({ node }) => node, String)).to.include(expected);
     });
 
+  it("reports how full it is, and is also served by a release that cannot", async () => {
+    const usedBy = async (measure: () => string): Promise<number | undefined> => {
+      const request = async (topic: string): Promise<string> =>
+        topic.startsWith("measure") ? measure() : "a";
+      return (await openBackupDisk([{ name: "n-0", address: "", request }])).usedPercent;
+    };
+    expect([await usedBy(() => "91"), await usedBy(() => expect.fail())]).to.deep.equal([91, undefined]);
+  });
+
   it("is closed to workers", async () => {
     const context = { self: "worker", view: { isServer: () => false } } as unknown as ModuleContext;
     for (const handler of Object.values(diskHandlers(context)))

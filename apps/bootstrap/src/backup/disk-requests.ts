@@ -1,12 +1,14 @@
 /** The requests with which a server finds the backup disk in any node, and gets access to it. */
+import { readFile } from "node:fs/promises";
 import { BACKUP_DISK_LABEL, BACKUP_DISK_PORT, type BackupDiskAccess } from "@cluster-os/api";
 import { compareText, describeError } from "@cluster-os/std";
 import type { ModuleContext } from "../module.ts";
 import { PeerApiError, type PeerHandler } from "../peer-api/protocol.ts";
-import { findLocalDisks, serveLocalDisk } from "./disk.ts";
+import { DIRECTORY, findLocalDisks, serveLocalDisk } from "./disk.ts";
 
 const FIND = "find-backup-disk";
 const SERVE = "serve-backup-disk";
+const MEASURE = "measure-backup-disk";
 /** A sleeping disk must spin up. */
 const TIMEOUT_MS = 45_000;
 
@@ -29,6 +31,7 @@ export function diskHandlers({
   let serving: Promise<string> | undefined;
   return {
     [FIND]: forServers(async (signal) => (await findLocalDisks(signal)).map(({ uuid }) => uuid).join()),
+    [MEASURE]: forServers(() => readFile(`${DIRECTORY}/used`, "utf8")),
     [SERVE]: forServers(async (signal) => {
       if (view.selfAddress === undefined) throw new PeerApiError(503, "it has no mesh address yet");
       return (serving ??= serveLocalDisk(view.selfAddress, signal).finally(() => (serving = undefined)));
@@ -74,5 +77,7 @@ export async function openBackupDisk(peers: readonly DiskPeer[]): Promise<Backup
   const password = await holder.request(SERVE).catch((error: unknown) => {
     throw new PeerApiError(409, `${holder.name} cannot serve the disk: ${describeError(error)}`);
   });
-  return { node: holder.name, url: `http://${holder.address}:${BACKUP_DISK_PORT}/`, password };
+  // An earlier release does not know this request.
+  const usedPercent = Number(await holder.request(MEASURE).catch(() => "")) || undefined;
+  return { node: holder.name, url: `http://${holder.address}:${BACKUP_DISK_PORT}/`, password, usedPercent };
 }

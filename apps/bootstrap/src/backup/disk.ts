@@ -6,7 +6,7 @@ import { systemUnits, tryProgram } from "@cluster-os/host";
 import { delay, readFileIfExists, writeFileAtomic, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { PeerApiError } from "../peer-api/protocol.ts";
 
-const DIRECTORY = "/run/cluster-os-backup-disk";
+export const DIRECTORY = "/run/cluster-os-backup-disk";
 const UNIT = "cluster-os-backup-disk.service";
 
 export interface LocalDisk {

@@ -13,5 +13,6 @@ export const BackupDiskAccess = z.object({
   node: z.string().describe("The node that has the disk."),
   url: z.string().describe("The repository on that node's REST server."),
   password: z.string().describe("The password of the REST server's user `backup`."),
+  usedPercent: z.number().optional().describe("How full the disk was when it was mounted."),
 });
 export type BackupDiskAccess = z.infer<typeof BackupDiskAccess>;

@@ -70,7 +70,12 @@ export async function connect(
 }
 
 async function connectDisk(openDisk: OpenDisk, resources: DisposableStack): Promise<Connection> {
-  const { node, url, password } = await openDisk().catch((error: unknown) => {
+  const {
+    node,
+    url,
+    password,
+    usedPercent = 0,
+  } = await openDisk().catch((error: unknown) => {
     throw new BackupError("TargetMissing", describeError(error));
   });
   // restic reports a disk that has gone.
@@ -78,6 +83,7 @@ async function connectDisk(openDisk: OpenDisk, resources: DisposableStack): Prom
   resources.defer(() => clearInterval(timer));
   return {
     args: [],
+    warnings: usedPercent < 85 ? [] : [`the backup disk is ${usedPercent}% full; set up a larger one soon`],
     env: { RESTIC_REPOSITORY: `rest:${url}`, RESTIC_REST_USERNAME: "backup", RESTIC_REST_PASSWORD: password },
   };
 }

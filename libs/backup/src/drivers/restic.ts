@@ -10,6 +10,7 @@ export interface Connection {
   readonly env: Readonly<Record<string, string>>;
   /** The file with ssh's errors, which restic can lose when ssh exits. */
   readonly sshLog?: string;
+  readonly warnings?: readonly string[];
 }
 
 export interface ResticOptions {

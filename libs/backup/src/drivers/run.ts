@@ -125,7 +125,7 @@ async function backUp(runner: Runner, repository: Repository, lock: RunLock, now
   const { clock, node, signal } = runner;
   lock.report("taking a snapshot");
   const source = await runner.takeSnapshot(lock.record.unfinished?.snapshot);
-  const warnings = [...source.warnings];
+  const warnings = [...source.warnings, ...(repository.connection.warnings ?? [])];
   const exportState = async (): Promise<void> => {
     lock.report("exporting the cluster's state");
     warnings.push(...(await runner.exportState(BACKUP_LAYOUT.state)).warnings);

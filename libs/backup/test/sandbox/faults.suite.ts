@@ -163,7 +163,9 @@ describe("backups under faults", function () {
       });
       expect(response.status).to.equal(401);
       expect(await site.setUp({ target: "disk" })).to.include({ recoveryPassword: password });
-      await site.backUp();
+      expect(await sh("cat /serve/used")).to.match(/^\d$/);
+      const { warnings } = await site.backUp("now", { openDisk: async () => ({ ...DISK, usedPercent: 90 }) });
+      expect(warnings.join()).to.include("the backup disk is 90% full");
       await sh(
         `head -c 12M /dev/urandom >${HOME}/large; fallocate -l $(($(df --output=avail /serve/disk | tail -1) - 4000))K /serve/disk/filler`,
       );
