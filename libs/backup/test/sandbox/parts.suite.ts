@@ -180,7 +180,7 @@ describe("backups in parts", function () {
       (live) =>
         live?.restore && {
           ...live,
-          restore: { ...live.restore, renewedAt: live.since.replace(/^\d+/, "2020") },
+          restore: { ...live.restore, renewedAt: new Date(Date.now() - 600_000).toISOString() },
         },
     );
     expect((await runJob("n-b", restic)).result).to.deep.equal({ damaged: 0, problems: 0 });
@@ -228,11 +228,11 @@ describe("backups in parts", function () {
 
   it("are restored although an index file and another snapshot are damaged", async () => {
     const { id } = await newest();
-    await request(id, "home/ada/flat/7");
+    await request(id, "home/ada/flat/8");
     await sh(`cd /nas/my*; echo bad >snapshots/${"0".repeat(64)}; rm -rf /var/cache/cluster-os-backup/*
       dd if=/dev/zero of=index/$(ls index | head -1) bs=1 count=16 seek=40 conv=notrunc`);
     expect((await runJob()).result).to.deep.equal({ damaged: 0, problems: 0 });
-    expect(await sh("cat /new/home/ada; rm /nas/my*/snapshots/00000000*")).to.equal("flat 7");
+    expect(await sh("cat /new/home/ada; rm /nas/my*/snapshots/00000000*")).to.equal("flat 8");
   });
 
   it("withhold and list damaged files under all their names, with the backup that has them whole", async () => {
