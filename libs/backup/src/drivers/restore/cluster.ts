@@ -42,7 +42,7 @@ import { Workspace } from "./workspace.ts";
 const USER_TREES: readonly string[] = ["home", "shared", "volumes"];
 /** The hub's database is left out. It is in use, and holds only sessions and the records of servers. */
 const TREES: readonly string[] = [...USER_TREES, "system/environments"];
-const ENTRIES = [...TREES, ACCOUNTING_DATA];
+const EVERYTHING = { directory: ".", entries: [...TREES, ACCOUNTING_DATA] };
 const MAX_LISTED = 12;
 
 /**
@@ -62,7 +62,7 @@ async function planClusterRestore(session: Session, choice: Choice): Promise<Res
   const backup = namedBackup(choice, unfinished) ?? predecessorBackup(choice);
   session.progress.statusLines(["reading the backup"]);
   const { state } = await readState(session, backup, choice.backups);
-  const size = await measure(session, { backup, directory: ".", entries: ENTRIES });
+  const size = await measure(session, { backup, ...EVERYTHING });
   if (backup.id !== unfinished && choice.ignoreSpace !== true) await requireSpace(session, size);
   const adjustments = await readAdjustments(session, state);
   const objects = await planObjects(session, state, adjustments);
@@ -85,12 +85,7 @@ export async function runClusterRestore(
   const { state, from } = await readState(session, backup, backups);
   const uids = await call("reserve the UIDs", (client) => reserveUids(client, state));
   await workspace.start(backup.id);
-  const damaged = await download(
-    session,
-    workspace,
-    { backup, directory: ".", entries: ENTRIES },
-    { uids, backups },
-  );
+  const damaged = await download(session, workspace, { backup, ...EVERYTHING }, { uids, backups });
   if (from !== backup)
     damaged.push(`the Kubernetes objects are damaged; those of backup ${from.id.slice(0, 8)} were restored`);
   await workspace.once("place", async () => {
