@@ -16,7 +16,7 @@ import { HEADERS, homeRows, PLACES, type HomeRun } from "./home/rows.ts";
 import { STALL_HEADERS, stallRows } from "./home/stalls.ts";
 import { markdownTable } from "./markdown.ts";
 import { waitUntilHealthy } from "./storage/cluster.ts";
-import { findRoles } from "./storage/roles.ts";
+import { metadataMachine } from "./storage/roles.ts";
 
 const DIRECTORIES = { local: "/var/tmp", nfs: NFS_MOUNT, home: "/shared" } as const;
 
@@ -54,7 +54,7 @@ try {
 /** The NFS server is on the metadata server's node, and the client on another. */
 async function measureSpeed(): Promise<readonly HomeRun[]> {
   const machines = await waitUntilHealthy(cluster.lab);
-  const { metadata: server } = await findRoles(machines);
+  const server = await metadataMachine(machines);
   const client = machines.find((machine) => machine !== server) ?? server;
   const program = await readFile(join(import.meta.dirname, "home/work.sh"), "utf8");
   return withNfs(cluster, { server, client }, async () => {

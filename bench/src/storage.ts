@@ -12,7 +12,7 @@ import { benchCluster } from "./cluster.ts";
 import { markdownTable } from "./markdown.ts";
 import { boot, waitUntilHealthy } from "./storage/cluster.ts";
 import { largestMemoryMib } from "./storage/memory.ts";
-import { findRoles } from "./storage/roles.ts";
+import { metadataMachine } from "./storage/roles.ts";
 import { HEADERS, storageRows, type StorageRun } from "./storage/rows.ts";
 import { measureSpeed } from "./storage/speed.ts";
 import { measureStalls } from "./storage/stall.ts";
@@ -38,7 +38,7 @@ try {
     // After the speed test, when the caches are full.
     const memoryMib = await largestMemoryMib(machines);
     // The loss of the active metadata server is the worst case.
-    const { metadata } = await findRoles(machines);
+    const metadata = await metadataMachine(machines);
     const others = machines.filter((machine) => machine !== metadata);
     runs.push({ usableS, ...speed, memoryMib, stallS: Math.max(...(await measureStalls(metadata, others))) });
     console.error(`run ${runs.length} of ${count}: ${JSON.stringify(runs.at(-1))}`);

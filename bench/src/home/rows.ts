@@ -5,7 +5,7 @@ export const PLACES = ["local", "nfs", "home"] as const;
 /** The output of work.sh in each place. */
 export type HomeRun = Readonly<Record<(typeof PLACES)[number], string>>;
 
-export const HEADERS = ["Work", "Local (s)", "NFS (s)", "`/home` (s)", "Ratio to NFS", "Aim"];
+export const HEADERS = ["Work", "Local (s)", "NFS (s)", "`/home` (s)", "Ratio (to NFS)", "Aim (at most)"];
 
 const WORK = [
   ["unpack", "Unpack 5,000 small files", 1.5],

@@ -1,12 +1,12 @@
 import type { Lab, Machine } from "@cluster-os/lab";
 import { waitUntilHealthy } from "../storage/cluster.ts";
-import { findRoles, usesMonitor, type Role, type Roles } from "../storage/roles.ts";
+import { metadataMachine, usesMonitor, type Role } from "../storage/roles.ts";
 import { measureStalls } from "../storage/stall.ts";
 
 const AIMS: Readonly<Record<Role, readonly [title: string, seconds: number]>> = {
-  disk: ["A disk, and a monitor that the client does not need", 20],
-  monitor: ["Also the client's monitor, or the leading one", 45],
-  metadata: ["Also the active metadata server", 70],
+  disk: ["A disk, and a monitor that the client does not use", 20],
+  monitor: ["A disk, and the client's monitor", 45],
+  metadata: ["A disk, a monitor and the active metadata server", 70],
 };
 const MAX_CUTS = 7;
 
@@ -18,8 +18,8 @@ export async function stallRows(lab: Lab): Promise<(readonly string[])[]> {
   const isMissing = (role: Role): boolean => stalls[role].length === 0;
   for (let cut = 0; cut < MAX_CUTS && Object.values(stalls).some(({ length }) => length === 0); cut += 1) {
     const machines = await waitUntilHealthy(lab);
-    const roles = await findRoles(machines);
-    const choices = await Promise.all(machines.map((victim) => choice(victim, machines, roles)));
+    const metadata = await metadataMachine(machines);
+    const choices = await Promise.all(machines.map((victim) => choice(victim, machines, metadata)));
     const next = choices.find(({ lost }) => lost.some(isMissing)) ?? choices[cut % choices.length];
     if (!next) break;
     const seconds = await measureStalls(next.victim, next.writers);
@@ -36,12 +36,12 @@ export async function stallRows(lab: Lab): Promise<(readonly string[])[]> {
 async function choice(
   victim: Machine,
   machines: readonly Machine[],
-  { metadata, leader }: Roles,
+  metadata: Machine,
 ): Promise<{ victim: Machine; writers: readonly Machine[]; lost: readonly Role[] }> {
   const writers = machines.filter((machine) => machine !== victim);
   const lostBy = async (writer: Machine): Promise<Role> => {
     if (victim === metadata) return "metadata";
-    return victim === leader || (await usesMonitor(writer, victim)) ? "monitor" : "disk";
+    return (await usesMonitor(writer, victim)) ? "monitor" : "disk";
   };
   return { victim, writers, lost: await Promise.all(writers.map(lostBy)) };
 }
