@@ -69,10 +69,13 @@ describe("unwritten data", function () {
     expect((await flush("exec sleep 11", "--stall=12")).stderr).to.include("Ceph does not respond");
   });
 
-  it("is limited strictly on CephFS only, by a ratio where Linux accepts no size", async () => {
+  it("is limited strictly on CephFS only, with a minimum, and by a ratio where Linux accepts no size", async () => {
     const expected = {
       "ceph-1/max_bytes": DIRTY_LIMIT_BYTES,
       "ceph-1/strict_limit": 1,
+      "ceph-1/min_ratio": 0,
+      "ceph-1/min_bytes": DIRTY_LIMIT_BYTES / 2,
+      "ceph-2/min_ratio": 0,
       "ceph-2/max_ratio": 10,
       "ceph-2/strict_limit": 1,
       "8:0/strict_limit": 0,
