@@ -5,11 +5,11 @@ import { expect } from "chai";
 import { MINUTE_MS, scenario, SLOW_NODES, tearDownLab } from "../../support/scenario.ts";
 import { readStatus } from "../../support/status.ts";
 import { queryCeph, storageStatus } from "../../support/storage.ts";
-import { ServerCluster } from "./servers.ts";
+import { StorageCluster } from "../storage/cluster.ts";
 
 const cluster = scenario(
-  { nodes: 3, features: "all", capabilities: ["own-kernel"], minutes: 25, diskGib: 20, ...SLOW_NODES },
-  ServerCluster,
+  { nodes: 3, features: "storage", capabilities: ["own-kernel"], minutes: 25, diskGib: 20, ...SLOW_NODES },
+  StorageCluster,
 );
 
 const DIRECTORY = "/shared/disks-test";
@@ -76,7 +76,10 @@ async function highestLoad(): Promise<number> {
 
 describe("storage disks", function () {
   this.timeout(20 * MINUTE_MS);
-  before(() => cluster.form());
+  before(async () => {
+    await cluster.boot();
+    await cluster.becomeHealthy();
+  });
   beforeEach(() => shell(cluster.first, `mkdir -p ${DIRECTORY}`));
   afterEach(async () => {
     await shell(cluster.first, `rm -rf ${DIRECTORY}`);
@@ -85,7 +88,7 @@ describe("storage disks", function () {
       async () => expect(await isNearFull()).to.equal(false),
       4 * MINUTE_MS,
     );
-    await cluster.recover();
+    await cluster.becomeHealthy();
   });
   after(tearDownLab);
 
