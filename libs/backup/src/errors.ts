@@ -93,7 +93,8 @@ export function explainRestic(exitCode: number | undefined, stderr: string): Bac
       stderr,
       "for a private certificate: cluster-os backup setup with --ca-file FILE",
     );
-  const reason = SYMPTOMS.find(([pattern]) => pattern.test(stderr))?.[1];
+  // A check names users' files, such as "timeout.c".
+  const reason = SYMPTOMS.find(([pattern]) => pattern.test(stderr.replace(/file ".*" blob/g, "")))?.[1];
   if (reason) return new BackupError(reason, stderr);
   return exitCode === undefined || exitCode === 137
     ? new BackupError(

@@ -27,9 +27,12 @@ export function outsidePatterns(root: string, { from, to }: Range): string[] {
   return [...(before?.less ?? []), ...(after?.greater ?? [])];
 }
 
-/** A line of a pattern file. restic expands variables in it and trims it, but ignores a final slash. */
-export function patternLine(pattern: string): string {
-  return `${escapeLine(pattern)}/\n`;
+/**
+ * A line of a pattern file. restic expands variables in it and trims it, but ignores a final slash.
+ * It reports a byte that is not UTF-8 as U+FFFD, which matches that byte only in a class.
+ */
+export function reportedPatternLine(path: string): string {
+  return `${escapeLine(literalPattern(path).replaceAll("\uFFFD", "[\uFFFD]"))}/\n`;
 }
 
 function escapeLine(pattern: string): string {

@@ -20,6 +20,7 @@ export type OpenDisk = (node?: string) => Promise<BackupDiskAccess>;
 export const CACHE = "/var/cache/cluster-os-backup";
 /** A node unmounts the disk three minutes after the last request. */
 const KEEP_DISK_MS = 30_000;
+const CURL_DELETE = "curl -q --config - -fsS --max-time 120 --request DELETE";
 const SSH_OPTIONS = [
   "BatchMode=yes",
   "LogLevel=ERROR",
@@ -83,13 +84,14 @@ async function connectDisk(openDisk: OpenDisk, resources: DisposableStack): Prom
   resources.defer(() => clearInterval(timer));
   return {
     args: [],
+    remove: `echo "user backup:$RESTIC_REST_PASSWORD" | ${CURL_DELETE} "\${RESTIC_REPOSITORY#rest:}$0"`,
     warnings: usedPercent < 85 ? [] : [`the backup disk is ${usedPercent}% full; set up a larger one soon`],
     env: { RESTIC_REPOSITORY: `rest:${url}`, RESTIC_REST_USERNAME: "backup", RESTIC_REST_PASSWORD: password },
   };
 }
 
 async function connectSftp(
-  { secret: { sshKey, knownHosts } }: Access,
+  { target, secret: { sshKey, knownHosts } }: Access,
   directory: string,
 ): Promise<Connection> {
   if (!sshKey || !knownHosts) throw new BackupError("AccessDenied", "the Secret lacks sshKey or knownHosts");
@@ -97,9 +99,11 @@ async function connectSftp(
   await writeFile(`${directory}/hosts`, `${knownHosts}\n`);
   const options = [...SSH_OPTIONS, `IdentityFile=${directory}/key`, `UserKnownHostsFile=${directory}/hosts`];
   const sshLog = `${directory}/log`;
+  const flags = `-F none ${options.map((option) => `-o${option}`).join(" ")}`;
   return {
     sshLog,
-    args: [`--option=sftp.args=-F none -E ${sshLog} ${options.map((option) => `-o${option}`).join(" ")}`],
+    args: [`--option=sftp.args=-E ${sshLog} ${flags}`],
+    remove: `echo "rm $0" | sftp -b - ${flags} "\${RESTIC_REPOSITORY${target.startsWith("sftp://") ? "//+/%2B" : "#sftp:"}}"`,
     env: {},
   };
 }
@@ -112,6 +116,9 @@ async function connectS3({ secret, proxy }: Access, directory: string): Promise<
   if (caCertificate) await writeFile(`${directory}/ca.pem`, caCertificate);
   return {
     args: caCertificate ? [`--cacert=${directory}/ca.pem`] : [],
+    remove: `printf 'user %s:%s' "$AWS_ACCESS_KEY_ID" "$AWS_SECRET_ACCESS_KEY" | ${CURL_DELETE} \\
+      --aws-sigv4 "aws:amz:\${AWS_DEFAULT_REGION:-us-east-1}:s3" ${caCertificate ? `--cacert ${directory}/ca.pem` : ""} \
+      "$(echo "\${RESTIC_REPOSITORY#s3:}/$0" | sed -E 's,([^:])/+,\\1/,g')"`,
     env: {
       AWS_ACCESS_KEY_ID: accessKeyId,
       AWS_SECRET_ACCESS_KEY: secretAccessKey,

@@ -1,5 +1,6 @@
 /** Repairs a repository. `restic repair snapshots` would leave files with holes that no restore notices, so it only lists them here. */
 import { appendFile, mkdtempDisposable, writeFile } from "node:fs/promises";
+import { execa } from "execa";
 import { BackupError, hasReason } from "../errors.ts";
 import { INCOMPLETE_TAG } from "../parts.ts";
 import { quotedPatternLine } from "../patterns.ts";
@@ -10,6 +11,24 @@ import type { Repository } from "./repository.ts";
 
 const LOST_FILES = "/var/lib/cluster-os-backup/lost-files";
 const NEW_TARGET = "a new target, with cluster-os backup setup";
+const BY_HAND = "delete that file from the target, then cluster-os backup repair";
+
+/** restic forgets no snapshot that it cannot read, and frees no data while one exists. Returns warnings. */
+export async function removeCorruptSnapshots({ run, snapshots, connection }: Repository): Promise<string[]> {
+  // Two runs must each read it twice and get a wrong checksum. A failure to read it proves nothing.
+  const [first, second] = [await snapshots("--no-cache"), await snapshots("--no-cache")];
+  const corrupt = first.corrupt.filter((id) => second.corrupt.includes(id));
+  // Setting the tags stores a snapshot again if this server's cache has it intact.
+  for (const { id, tags } of (await snapshots()).snapshots)
+    if (corrupt.includes(id)) await run(["tag", `--set=${tags.join()}`, id]);
+  const lost = (await snapshots()).corrupt.filter((id) => corrupt.includes(id));
+  for (const path of lost.map((id) => `snapshots/${id}`)) {
+    const options = { env: connection.env, extendEnv: false, stdin: "ignore", reject: false } as const;
+    const { failed, stderr } = await execa("bash", ["-c", connection.remove ?? "false", path], options);
+    if (failed) throw new BackupError("Damaged", `cannot delete the corrupt ${path}: ${stderr}`, BY_HAND);
+  }
+  return lost.map((id) => `deleted the corrupt snapshot ${id.slice(0, 8)}; its backup is incomplete or gone`);
+}
 
 /** Afterwards restic knows which data is missing, and the next backup stores it again if a present file has it. */
 export async function removeDamagedData({ run }: Repository, lock: RunLock): Promise<void> {

@@ -21,6 +21,8 @@ export interface Listing {
   readonly backups: ListedBackup[];
   /** False if restic has skipped a snapshot that it could not read. */
   readonly isWhole: boolean;
+  /** The IDs of those that the target returned with a wrong checksum. */
+  readonly corrupt: readonly string[];
 }
 
 export interface Repository extends AsyncDisposable {
@@ -32,7 +34,7 @@ export interface Repository extends AsyncDisposable {
     onLine?: (line: string) => void,
     options?: ResticOptions,
   ) => Promise<void>;
-  readonly snapshots: () => Promise<Listing>;
+  readonly snapshots: (...flags: string[]) => Promise<Listing>;
   readonly list: () => Promise<ListedBackup[]>;
 }
 
@@ -60,7 +62,7 @@ export async function openTarget(
     const attempt = (...more: string[]): Promise<void> =>
       runRestic(connection, [...more, ...args], { onLine, signal, ...options });
     await attempt().catch((error: unknown) => {
-      if (!["restore", "dump"].includes(args[0] ?? "")) throw error;
+      if (!["restore", "dump", "find"].includes(args[0] ?? "")) throw error;
       // One damaged index file stops every read. The packs hold what it listed.
       if (/<index\/\w+>\): invalid data/.test(String(error)))
         return run(["repair", "index"]).then(() => attempt());
@@ -69,16 +71,15 @@ export async function openTarget(
       return attempt("--no-lock");
     });
   };
-  const snapshots = async (): Promise<Listing> => {
+  const snapshots = async (...flags: string[]): Promise<Listing> => {
     const lines: string[] = [];
-    let isWhole = true;
-    const onError = (line: string): void => void (isWhole &&= !line.startsWith("Ignoring"));
-    await run(["snapshots", "--json", "--no-lock"], (line) => void lines.push(line), {
-      isProbe: true,
-      onError,
-    });
+    const errors: string[] = [];
+    const options = { isProbe: true, onError: (line: string): void => void errors.push(line) };
+    await run(["snapshots", "--json", "--no-lock", ...flags], (line) => void lines.push(line), options);
+    const isWhole = !errors.some((line) => line.startsWith("Ignoring"));
+    const corrupt = errors.join("\n").match(/(?<=^Ignoring ")\w{64}(?=".*: invalid data returned$)/gm) ?? [];
     const all = z.array(Snapshot).parse(JSON.parse(lines.join("\n")));
-    return { snapshots: all, backups: backupsOf(all, host, BACKUP_LAYOUT.state), isWhole };
+    return { snapshots: all, backups: backupsOf(all, host, BACKUP_LAYOUT.state), isWhole, corrupt };
   };
   const list = async (): Promise<ListedBackup[]> => (await snapshots()).backups;
   return { host, connection, run, snapshots, list, [Symbol.asyncDispose]: async () => resources.dispose() };

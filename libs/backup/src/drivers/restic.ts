@@ -10,6 +10,8 @@ export interface Connection {
   readonly env: Readonly<Record<string, string>>;
   /** The file with ssh's errors, which restic can lose when ssh exits. */
   readonly sshLog?: string;
+  /** A bash command that deletes the repository's file `$0`. It needs `env`. */
+  readonly remove?: string;
   readonly warnings?: readonly string[];
 }
 

@@ -9,7 +9,7 @@ import { copySnapshot } from "./copy.ts";
 import { BackupError, FREE_SYSTEM_DISK, hasReason, NoRepositoryError } from "../errors.ts";
 import { takeLock, type LockOptions, type RunLock } from "./lock.ts";
 import { maintain, removeUnusedParts } from "./maintain.ts";
-import { removeDamagedData, removeLostFiles } from "./repair.ts";
+import { removeCorruptSnapshots, removeDamagedData, removeLostFiles } from "./repair.ts";
 import { BACKUP_LAYOUT, openTarget, type Repository } from "./repository.ts";
 import type { Source } from "./source.ts";
 import { STATE_FILE } from "../state/format.ts";
@@ -106,6 +106,7 @@ async function backUpAndMaintain(
 /** The backup between the two steps heals every older one in which the damaged files are unchanged. */
 async function repair(runner: Runner, repository: Repository, lock: RunLock): Promise<void> {
   const now = (): string => new Date(runner.clock.wallTime()).toISOString();
+  const deleted = await removeCorruptSnapshots(repository);
   await removeDamagedData(repository, lock);
   // Its parts may have lost data, and are not read again if it continues.
   const { unfinished } = lock.record;
@@ -117,7 +118,7 @@ async function repair(runner: Runner, repository: Repository, lock: RunLock): Pr
   const losses = await removeLostFiles(repository, lock, runner.node);
   await lock.save({ damage: undefined });
   await lock.save({
-    warnings: [...(warnings ?? (await backUp(runner, repository, lock, now()))), ...losses],
+    warnings: [...(warnings ?? (await backUp(runner, repository, lock, now()))), ...deleted, ...losses],
   });
 }
 

@@ -123,7 +123,7 @@ export async function download(
         ];
         const damaged = await fetchIntact(session, args, draft, showProgress(session, name));
         if (uids.length > 0) await tool("change the files' owners", "renumber", draft, ...uidArguments(uids));
-        return damaged.flatMap((path) => within(layout.files, pathsOf(selection), path));
+        return damaged.flatMap((path) => within(session, selection, path));
       });
       await workspace.once(`gather ${id}`, async () => {
         const list = join(draft, layout.links ?? "none");
@@ -154,12 +154,13 @@ export async function download(
   ];
 }
 
-/** A damaged directory above the selected paths stands for those. */
-function within(root: string, selected: readonly string[], damaged: string): string[] {
-  const below = selected
-    .map((path) => join(root, path))
-    .filter((path) => path.startsWith(join(damaged, "/")));
-  return below.length > 0 ? below : [damaged];
+/** A damaged directory above the selected paths stands for those. Damage beside them does not count. */
+function within({ layout }: Session, selection: Selection, damaged: string): string[] {
+  const isIn = (directory: string, path = ""): boolean => `${path}/`.startsWith(join(directory, "/"));
+  const paths = pathsOf(selection).map((path) => join(layout.files, path));
+  const below = paths.filter((path) => isIn(damaged, path));
+  const isWanted = isIn(damaged, layout.links) || paths.some((path) => isIn(path, damaged));
+  return below.length === 0 && isWanted ? [damaged] : below;
 }
 
 export function uidArguments(uids: readonly UidChange[]): readonly string[] {
@@ -183,7 +184,7 @@ export async function stageImages(session: Session, { id }: Backup): Promise<str
   const { imageStaging, layout } = session;
   const draft = join(imageStaging, "restore");
   await mkdir(draft, { recursive: true, mode: 0o700 });
-  const args = [`${id}:${join(layout.state, BLOBS_DIRECTORY)}`, "--delete"];
+  const args = [`${id}:${join(layout.state, BLOBS_DIRECTORY)}`, "--delete", "--include=*"];
   const damaged = await fetchIntact(session, args, draft, showProgress(session, "the images"));
   await runTool("flush the images", "sync", ["--file-system", draft]);
   for (const name of await readdir(draft)) {

@@ -4,7 +4,7 @@ import { parseJson } from "@cluster-os/std";
 import { z } from "zod";
 import { hasReason } from "../../errors.ts";
 import { overlaps } from "../../parts.ts";
-import { literalPattern, patternLine } from "../../patterns.ts";
+import { reportedPatternLine } from "../../patterns.ts";
 import { olderBackups, partsOf, type Backup } from "../../restore/choose.ts";
 import type { Damaged } from "../../restore/damage.ts";
 import { fetchIntact } from "./fetch.ts";
@@ -32,10 +32,7 @@ export async function findWhole(
       if (wanted.length === 0) continue;
       session.progress.statusLines([`looking for the damaged files in backup ${older.id.slice(0, 8)}`]);
       await rm(target, { recursive: true, force: true });
-      await writeFile(
-        patterns,
-        wanted.map((path) => patternLine(literalPattern(path).replaceAll("\uFFFD", "?"))),
-      );
+      await writeFile(patterns, wanted.map(reportedPatternLine));
       const restored = new Set<string>();
       const onLine = (line: string): void => {
         const { item = "" } = parseJson(Restored, line) ?? {};

@@ -41,10 +41,10 @@ export interface Session {
   readonly handOver?: (request: RestoreRequest) => Promise<void>;
 }
 
-/** Removes the locks of dead processes, and waits while another one has exclusive use of the repository. Every read takes a lock, because a prune beside it would look like damage. */
+/** Removes the locks of dead processes, and waits while another one has exclusive use of the repository. Every read takes a lock, because a prune beside it would look like damage. A check's would be exclusive. */
 export function waitingForLocks({ restic, progress, retryMs }: Session): Restic {
   return async (args, ...rest) => {
-    const locking = args.filter((word) => word !== "--no-lock");
+    const locking = args.filter((word) => word !== "--no-lock" || args[0] === "check");
     for (;;) {
       try {
         return await restic(locking, ...rest);
