@@ -2,6 +2,7 @@ import { expect } from "chai";
 import { stageImages } from "../src/drivers/restore/download.ts";
 import { restorePath } from "../src/drivers/restore/path.ts";
 import type { Restic } from "../src/drivers/restore/session.ts";
+import { explainRestic } from "../src/errors.ts";
 import type { Backup } from "../src/restore/choose.ts";
 import { BLOBS_DIRECTORY } from "../src/state/format.ts";
 import { failureOf, RestoreSite } from "./restore-fixtures.ts";
@@ -44,6 +45,13 @@ describe("restoring after the index has dropped a lost pack, with the real resti
     expect(await failureOf(restorePath(site.session(), { backups }, "/home/ada/thesis"))).to.match(
       /thesis" is damaged; backup .* has it whole$/,
     );
+  });
+
+  it("reports damage, whatever the files that a check names are called", async () => {
+    const lines: string[] = [];
+    await failureOf(site.session().restic(["check"], () => {}, { onError: (line) => void lines.push(line) }));
+    const line = lines.find((one) => one.includes("timeout.c")) ?? "";
+    expect(explainRestic(1, line).reason).to.equal("Damaged");
   });
 
   it("brings back the other images", async () => {

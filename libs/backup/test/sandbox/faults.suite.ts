@@ -166,6 +166,10 @@ describe("backups under faults", function () {
       expect(await sh("cat /serve/used")).to.match(/^\d$/);
       const { warnings } = await site.backUp("now", { openDisk: async () => ({ ...DISK, usedPercent: 90 }) });
       expect(warnings.join()).to.include("the backup disk is 90% full");
+      await sh(`cd /serve/disk/restic/snapshots; cp -p $(ls | head -1) ${"0".repeat(64)}`);
+      expect((await site.backUp("repair")).warnings.join()).to.include(
+        "deleted the corrupt snapshot 00000000",
+      );
       await sh(
         `head -c 12M /dev/urandom >${HOME}/large; fallocate -l $(($(df --output=avail /serve/disk | tail -1) - 4000))K /serve/disk/filler`,
       );

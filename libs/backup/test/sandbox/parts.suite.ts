@@ -4,6 +4,7 @@ import { describeBackups, isBackupDue, type RestoreJob } from "@cluster-os/api";
 import { systemClock } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { execa } from "execa";
+import { removeCorruptSnapshots } from "../../src/drivers/repair.ts";
 import { BACKUP_LAYOUT, openRepository, type Repository } from "../../src/drivers/repository.ts";
 import { runRestoreJob } from "../../src/drivers/restore/job.ts";
 import type { Restic } from "../../src/drivers/restore/session.ts";
@@ -284,6 +285,15 @@ describe("backups in parts", function () {
     expect(await sh("cd /new/home/ada; find . | sort")).to.equal(".\n./intact\n./intact/a");
   });
 
+  it("restore the same from a full target once an unfinished repair has dropped that pack", async () => {
+    await repository.run(["repair", "index"]);
+    await sh("cat /dev/zero >/nas/filler || true");
+    await request((await newest()).id, "home/zoe");
+    expect((await runJob()).result).to.deep.equal({ damaged: 2, problems: 0 });
+    expect(await report()).to.match(/zoe\/large" is damaged.*\n.*zoe\/tree" is damaged/);
+    expect(await sh("rm /nas/filler; cd /new/home/ada; find . | sort")).to.equal(".\n./intact\n./intact/a");
+  });
+
   it("are repaired, and no backup keeps a file with a hole", async () => {
     const before = await repository.list();
     const record = await backUp("repair");
@@ -317,6 +327,33 @@ describe("backups in parts", function () {
     const { snapshots, backups } = await repository.snapshots();
     const marked = backups.find((one) => one.time === time);
     expect(snapshots.find((one) => one.id === marked?.id)?.tags).to.include("incomplete");
+  });
+
+  it("keep a snapshot that cannot be read, or is read wrongly once", async () => {
+    const file = `'/nas/my backups/snapshots/${(await newest()).id}'`;
+    await sh(`cp -p ${file} /intact; chmod 0 ${file}; rm -rf /var/cache/cluster-os-backup/*`);
+    await removeCorruptSnapshots(repository).catch(() => undefined);
+    await sh(`cmp /intact ${file}; chmod 600 ${file}; echo bad >${file}`);
+    const snapshots: Repository["snapshots"] = (...flags) =>
+      repository.snapshots(...flags).finally(() => sh(`cat /intact >${file}`));
+    expect(await removeCorruptSnapshots({ ...repository, snapshots })).to.deep.equal([]);
+    await sh(`cmp /intact ${file}`);
+  });
+
+  it("are repaired if snapshots are corrupt, and count as complete only if the cache had those", async () => {
+    const { time, parts } = await newest();
+    const other =
+      (await repository.list()).findLast((one) => one.isComplete && one.time !== time) ?? expect.fail();
+    const [lost, cached] = [parts.at(-1)?.id ?? "", other.parts[0]?.id ?? ""];
+    await sh(
+      `cd /nas/my*/snapshots; echo bad | tee ${lost} ${cached}; rm /var/cache/cluster-os-backup/*/snapshots/*/${lost}`,
+    );
+    const { warnings, damage } = await backUp("repair");
+    expect([warnings.length, damage]).to.deep.equal([1, undefined]);
+    expect(warnings[0]).to.include(`deleted the corrupt snapshot ${lost.slice(0, 8)}`);
+    const { backups, isWhole } = await repository.snapshots("--no-cache");
+    const isComplete = (at: string) => backups.find((one) => one.time === at)?.isComplete;
+    expect([isWhole, isComplete(time), isComplete(other.time)]).to.deep.equal([true, false, true]);
   });
 
   it("continue an interrupted weekly check, and prune once no restore is unfinished", async () => {
