@@ -1,6 +1,6 @@
 /** Repairs a repository. `restic repair snapshots` would leave files with holes that no restore notices, so it only lists them here. */
 import { appendFile, mkdtempDisposable, writeFile } from "node:fs/promises";
-import { execa } from "execa";
+import { tryProgram } from "@cluster-os/host";
 import { BackupError, hasReason } from "../errors.ts";
 import { INCOMPLETE_TAG } from "../parts.ts";
 import { quotedPatternLine } from "../patterns.ts";
@@ -23,9 +23,10 @@ export async function removeCorruptSnapshots({ run, snapshots, connection }: Rep
     if (corrupt.includes(id)) await run(["tag", `--set=${tags.join()}`, id]);
   const lost = (await snapshots()).corrupt.filter((id) => corrupt.includes(id));
   for (const path of lost.map((id) => `snapshots/${id}`)) {
-    const options = { env: connection.env, extendEnv: false, stdin: "ignore", reject: false } as const;
-    const { failed, stderr } = await execa("bash", ["-c", connection.remove ?? "false", path], options);
-    if (failed) throw new BackupError("Damaged", `cannot delete the corrupt ${path}: ${stderr}`, BY_HAND);
+    const args = ["-c", connection.remove ?? "false", path];
+    const { exitCode, stderr } = await tryProgram("bash", args, { env: connection.env });
+    if (exitCode !== 0)
+      throw new BackupError("Damaged", `cannot delete the corrupt ${path}: ${stderr}`, BY_HAND);
   }
   return lost.map((id) => `deleted the corrupt snapshot ${id.slice(0, 8)}; its backup is incomplete or gone`);
 }
