@@ -3,6 +3,7 @@ import { STORAGE_MOUNT_POINT } from "@cluster-os/api";
 import { expect } from "chai";
 import { addHubUser, newPassword, reachHub } from "../../support/jupyter.ts";
 import { MINUTE_MS, scenario, SLOW_NODES, tearDownLab } from "../../support/scenario.ts";
+import { storageReport } from "../../support/storage.ts";
 import { uniqueName } from "../../support/users.ts";
 import { waitForAccounting } from "../data-safety/restore-evidence.ts";
 import { newestBackup, RESTIC, sh, withBackupDisk } from "./backup-disk.ts";
@@ -37,7 +38,7 @@ describe("databases in a backup that was taken under load", function () {
 
   it("open, and pass their integrity checks", async () => {
     const { first } = cluster;
-    expect(await sh(first, `findmnt --noheadings --output FSTYPE ${STORAGE_MOUNT_POINT}`)).to.equal("ceph");
+    expect((await storageReport(first.machine)).mount.client).to.equal("kernel");
     await waitForAccounting();
     const database = (await cluster.nodeWith("--exact", "mariadbd")) ?? expect.fail("MariaDB does not run");
     const client =
