@@ -22,9 +22,9 @@ const CHECK_ACCOUNTING = `run=$(mktemp -d); chown -R slurm: "$0" $run; rm -f "$0
   as /usr/sbin/mariadbd --no-defaults --datadir="$0" --skip-networking --skip-grant-tables --socket=$run/socket --pid-file=$run/pid \\
     --innodb-log-file-size=16M --innodb-undo-tablespaces=0 --innodb-use-native-aio=0 --innodb-buffer-pool-size=32M >$run/log 2>&1 &
   trap 'kill $(cat $run/pid); wait; rm -r $run' EXIT
-  until mariadb-admin --no-defaults --socket=$run/socket ping &>/dev/null; do kill -0 $! || { cat $run/log >&2; exit 1; }; sleep 1; done
-  mariadb-check --no-defaults --socket=$run/socket --check --extended --databases slurm_acct_db load_test
-  mariadb --no-defaults --socket=$run/socket --skip-column-names -e 'SELECT "rows", COUNT(*), MAX(id), SUM(amount) FROM load_test.entries'`;
+  until mariadb-admin --no-defaults --skip-ssl --socket=$run/socket ping &>/dev/null; do kill -0 $! || { cat $run/log >&2; exit 1; }; sleep 1; done
+  mariadb-check --no-defaults --skip-ssl --socket=$run/socket --check --extended --databases slurm_acct_db load_test
+  mariadb --no-defaults --skip-ssl --socket=$run/socket --skip-column-names -e 'SELECT "rows", COUNT(*), MAX(id), SUM(amount) FROM load_test.entries'`;
 const CHECK_HUB = `import sqlite3, sys
 database = sqlite3.connect(sys.argv[1])
 print(*database.execute("PRAGMA integrity_check").fetchone(), *database.execute("SELECT name FROM users").fetchall())`;
@@ -42,7 +42,7 @@ describe("databases in a backup that was taken under load", function () {
     await waitForAccounting();
     const database = (await cluster.nodeWith("--exact", "mariadbd")) ?? expect.fail("MariaDB does not run");
     const client =
-      "setpriv --reuid=slurm --regid=slurm --clear-groups mariadb --no-defaults --socket=/run/cluster-os-slurm-database/socket";
+      "setpriv --reuid=slurm --regid=slurm --clear-groups mariadb --no-defaults --skip-ssl --socket=/run/cluster-os-slurm-database/socket";
     const sql = (text: string): Promise<string> =>
       sh(database, `${client} --skip-column-names -e "$0"`, text);
     await sql(
