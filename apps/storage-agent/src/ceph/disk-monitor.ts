@@ -49,7 +49,7 @@ export class DiskMonitor {
     const sample = {
       stat: device && (await readDeviceStat(device)),
       at: clock.now(),
-      // Each process creates its socket anew.
+      // Each process creates a new socket.
       run: isUp ? (await stat(socket).catch(() => undefined))?.mtimeMs : undefined,
     };
     const health = nextDiskHealth(before?.health, sample, timeouts);
