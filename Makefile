@@ -111,6 +111,18 @@ lab-mirror: node_modules ## Add the packages of FILES="<environment.yml files>" 
 down: node_modules ## Stop and delete that cluster
 	cluster-os down
 
+.PHONY: compose compose-down check-docker
+compose: check-docker node-image ## Start NODES nodes (1 to 3) with Docker Compose, and print JupyterHub's address and setup code (as root)
+	@infra/containers/node/up.sh dist/cluster-os-node.tar $(NODES)
+
+compose-down: ## Stop and delete those nodes, their data and their join key
+	docker compose --project-directory infra/containers/node down --volumes
+	rm -f infra/containers/node/cluster-os.yaml
+
+# Reports a missing Docker before the long builds start.
+check-docker:
+	@infra/containers/node/up.sh --check $(NODES)
+
 ##@ Check and test
 
 fmt: node_modules ## Format everything

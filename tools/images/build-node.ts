@@ -5,7 +5,7 @@
  *
  * Needs root and buildah. The result is cached, so a second call with the same packages is instant.
  */
-import { copyFile, mkdir, readdir, readFile } from "node:fs/promises";
+import { copyFile, link, mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { execa } from "execa";
@@ -31,7 +31,11 @@ if (missing.length > 0) {
 }
 const paths = packages.map((name) => join(dist, name));
 const tree = (await execa(join(REPOSITORY, "tools/root-tree/build.sh"), { stderr: "inherit" })).stdout;
-const own = [NODE_CONTEXT, join(import.meta.dirname, "node.ts")];
+const own = [
+  join(NODE_CONTEXT, "Containerfile"),
+  join(NODE_CONTEXT, "root"),
+  join(import.meta.dirname, "node.ts"),
+];
 const key = keyOf(tree, version, await keyOfFiles(...paths, ...own));
 const directory = await cachedBuild(join(CACHE, "node-image"), key, (draft) =>
   buildNodeImage({
@@ -42,5 +46,7 @@ const directory = await cachedBuild(join(CACHE, "node-image"), key, (draft) =>
   }),
 );
 await mkdir(dirname(out), { recursive: true });
-await copyFile(join(directory, "node.tar"), out);
+await rm(out, { force: true });
+// The image has several GiB.
+await link(join(directory, "node.tar"), out).catch(() => copyFile(join(directory, "node.tar"), out));
 console.log(out);

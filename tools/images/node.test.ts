@@ -123,7 +123,8 @@ describe("the image of a node", function () {
       "containerd",
       "etcd",
       "kubelet",
+      "slurm",
     ].map((name) => `/var/lib/${name}`);
-    expect(Object.keys(config.Volumes)).to.have.members(volumes);
+    expect(Object.keys(config.Volumes)).to.have.members([...volumes, "/etc/kubernetes"]);
   });
 });

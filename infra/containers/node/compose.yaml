@@ -1,4 +1,4 @@
-# Three nodes on one host, with Docker or Podman. README.md explains how to create the image and the secret.
+# Three nodes on one host, with Docker or Podman. "make compose" creates the image and the secret, and starts them.
 name: cluster-os
 
 x-node: &node
@@ -35,6 +35,8 @@ services:
       - m1-containerd:/var/lib/containerd
       - m1-etcd:/var/lib/etcd
       - m1-kubelet:/var/lib/kubelet
+      - m1-slurm:/var/lib/slurm
+      - m1-kubernetes:/etc/kubernetes
   m2:
     <<: *node
     ports: ["127.0.0.1:8444:443"]
@@ -45,6 +47,8 @@ services:
       - m2-containerd:/var/lib/containerd
       - m2-etcd:/var/lib/etcd
       - m2-kubelet:/var/lib/kubelet
+      - m2-slurm:/var/lib/slurm
+      - m2-kubernetes:/etc/kubernetes
   m3:
     <<: *node
     ports: ["127.0.0.1:8445:443"]
@@ -55,6 +59,8 @@ services:
       - m3-containerd:/var/lib/containerd
       - m3-etcd:/var/lib/etcd
       - m3-kubelet:/var/lib/kubelet
+      - m3-slurm:/var/lib/slurm
+      - m3-kubernetes:/etc/kubernetes
 
 # Not internal: an internal network cannot publish ports, and software environments download their packages.
 networks:
@@ -67,18 +73,24 @@ volumes:
   m1-containerd:
   m1-etcd:
   m1-kubelet:
+  m1-slurm:
+  m1-kubernetes:
   m2-state:
   m2-environments:
   m2-storage:
   m2-containerd:
   m2-etcd:
   m2-kubelet:
+  m2-slurm:
+  m2-kubernetes:
   m3-state:
   m3-environments:
   m3-storage:
   m3-containerd:
   m3-etcd:
   m3-kubelet:
+  m3-slurm:
+  m3-kubernetes:
 
 secrets:
   cluster-os.yaml:
