@@ -91,12 +91,12 @@ export function qemuCommand(hardware: Hardware): readonly string[] {
 
 function cpuAndMemory({ firmware, size, labMachine }: Hardware): readonly string[] {
   const { accelerator, processors, threads, memoryMib } = size;
-  // The emulator can show hyper-threads only on an Intel CPU.
+  // The emulator can show hyper-threads only on an Intel CPU. KVM on an AMD host needs topoext for them.
   const labCpu = threads === undefined ? EMULATED_CPU : `${EMULATED_CPU},vendor=GenuineIntel`;
   const pcCpu = firmware === "arm64" ? ARM64_CPU : PC_CPU;
   return [
     ...(accelerator === "kvm" && firmware !== "arm64"
-      ? ["-accel", "kvm", "-cpu", "host"]
+      ? ["-accel", "kvm", "-cpu", threads === undefined ? "host" : "host,topoext=on"]
       : ["-accel", EMULATOR, "-cpu", labMachine === undefined ? pcCpu : labCpu]),
     ...[
       "-smp",

@@ -26,6 +26,11 @@ describe("a PC's hardware", () => {
     expect(commandWith(env)).to.include("-accel kvm -cpu host -smp 4 -m 8192 ");
   });
 
+  it("shows hyper-threads with KVM, also on an AMD host", () => {
+    const env = { CLUSTER_OS_VM_ACCEL: "kvm", CLUSTER_OS_VM_CPUS: "4", CLUSTER_OS_VM_THREADS: "2" };
+    expect(commandWith(env)).to.include("-cpu host,topoext=on -smp 4,threads=2 ");
+  });
+
   it("has the given disks instead of its own, and boots a CD before them and the stick after them", () => {
     const disks = [
       { kind: "ahci", file: "one.raw" },
