@@ -33,7 +33,7 @@ endif
 .NOTPARALLEL:
 .PHONY: help help-all deps debian-packages node node-image cluster lab-update lab-mirror down test test-cluster fmt lint bench bench-formation bench-kube bench-operator bench-membership bench-gossip bench-mesh bench-mesh-vm bench-slurm-failover bench-slurm-throughput bench-control-plane bench-storage bench-snapshots bench-jupyter bench-environments bench-stick clean \
 	go k3s-program test-k3s bench-addons bench-mpi bench-pool bench-flush bench-home bench-shutdown bench-backup bench-backup-scale test-full test-slurm test-compat test-conformance test-vm-integration test-chaos test-long test-upgrade test-vm test-vm-5 vm-status vm-info vm-stop vm-clean \
-	image usb check-config test-usb test-usb-disks test-usb-pcs test-netboot test-arm64 test-vlan bench-netboot test-vm-all test-vm-jobs test-vm-storage release release-check-tag release-sources release-assets verify-prereqs install-prereqs packer-validate packer-build
+	image usb check-config test-usb test-usb-disks test-usb-pcs test-netboot test-arm64 test-vlan bench-netboot test-vm-all test-vm-jobs test-vm-storage release release-check-tag release-sources release-assets verify-prereqs install-prereqs packer-validate packer-packages packer-build
 
 # "make help" shows these. "make help-all" shows every target that has a description, under the heading above it.
 COMMON_TARGETS = usb image node cluster down test fmt lint clean help-all
@@ -87,6 +87,9 @@ release-assets: node_modules ## Put the release and its sources into dist/releas
 
 packer-validate: ## Check the Packer templates
 	tools/packer/validate.sh
+
+packer-packages: node ## Build the packages that packer-build installs; TEMPLATE=ubuntu needs KUBERNETES=k3s
+	node tools/deb/build.ts cluster-os-image
 
 packer-build: ## Build an image with Packer: TEMPLATE=debian, gpu or ubuntu
 	tools/packer/build.sh

@@ -26,15 +26,11 @@ choose_base() {
       base=https://cloud.debian.org/images/cloud/trixie/latest/debian-13-generic-amd64.qcow2
       checksum=${checksum:-file:${base%/*}/SHA512SUMS}
       ;;
-    ubuntu:)
-      base=https://releases.ubuntu.com/24.04/ubuntu-24.04.3-live-server-amd64.iso
-      checksum=${checksum:-file:${base%/*}/SHA256SUMS}
-      ;;
     gpu:)
       base="$dist/packer/cluster-os-debian.qcow2"
       [ -f "$base" ] || fail "gpu builds on $base. Build that with: make packer-build TEMPLATE=debian" 2
       ;;
-    debian:mmdebstrap) ;;
+    debian:mmdebstrap | ubuntu:) ;;
     *:*://*) [ -n "$checksum" ] || fail "BASE_IMAGE is a URL. Set BASE_CHECKSUM to sha256:DIGITS or file:URL." 2 ;;
     *)
       [ -f "$base" ] || fail "BASE_IMAGE $base does not exist" 2
@@ -43,11 +39,21 @@ choose_base() {
   esac
 }
 
+# Ubuntu withdraws the ISOs of older point releases.
+choose_newest_ubuntu() {
+  local site=https://releases.ubuntu.com/24.04 newest
+  newest=$(curl --fail --silent --show-error --location --max-time 60 "$site/SHA256SUMS" |
+    grep -E '^[0-9a-f]{64} \*ubuntu-24\.04\.[0-9]+-live-server-amd64\.iso$' | sort --key=2 --version-sort | tail -n 1) ||
+    fail "could not find a server ISO in $site/SHA256SUMS. Check the network, or set BASE_IMAGE."
+  base="$site/${newest#*\*}" checksum=${checksum:-sha256:${newest%% *}}
+}
+
 choose_packages() {
-  local version name advice names
+  local version name names advice="make packer-packages"
   version=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' package.json)
   names=$(node tools/deb/packages.ts core feature image) || fail "could not list the packages. Run: make deps" 2
   if [ "$template" = ubuntu ]; then
+    advice+=" KUBERNETES=k3s"
     names=${names/cluster-os-kubernetes/cluster-os-k3s}
     # Its server tree needs Debian 13's Python.
     names=${names/cluster-os-jupyter/}
@@ -55,11 +61,6 @@ choose_packages() {
   debs=()
   for name in $names; do
     debs+=("$dist/${name}_${version}_amd64.deb")
-    case $name in
-      cluster-os-k3s) advice="K3S_BINARY=FILE K3S_SHA256=DIGITS npx node tools/deb/build.ts $name" ;;
-      cluster-os-image) advice="npx node tools/deb/build.ts $name" ;;
-      *) advice="make node" ;;
-    esac
     [ -f "${debs[-1]}" ] || fail "${debs[-1]} does not exist. Build it with: $advice" 2
   done
 }
@@ -80,6 +81,7 @@ choose_base
 choose_packages
 require_packer
 require_root "to run QEMU from the tools tree"
+if [ -z "$base" ]; then choose_newest_ubuntu; fi
 
 create_work_directory "$dist/packer"
 use_tools_tree

@@ -114,6 +114,24 @@ describe("Packer", function () {
       });
     }
 
+    it("on the newest Ubuntu server ISO, and not without one", async () => {
+      const isos = ["9-live-server", "10-live-server", "11-desktop"];
+      const sums = isos.map((iso, at) => `${String(3 - at).repeat(64)} *ubuntu-24.04.${iso}-amd64.iso\n`);
+      write("bin/curl", "#!/bin/sh\ncat sums\n");
+      write("sums", sums.slice(2).join(""));
+      expect((await run("tools/packer/build.sh", { TEMPLATE: "ubuntu" })).stderr).to.include(
+        "set BASE_IMAGE",
+      );
+      expect(existsSync(join(checkout, "call"))).to.equal(false);
+
+      write("sums", sums.join(""));
+      await run("tools/packer/build.sh", { TEMPLATE: "ubuntu" });
+      expect(read("call").split("\n")).to.include.members([
+        "PKR_VAR_base_image=https://releases.ubuntu.com/24.04/ubuntu-24.04.10-live-server-amd64.iso",
+        `PKR_VAR_base_checksum=sha256:${"2".repeat(64)}`,
+      ]);
+    });
+
     it("and a failure keeps the earlier image", async () => {
       write("dist/packer/cluster-os-debian.qcow2", "earlier");
       expect((await run("tools/packer/build.sh", { BASE_IMAGE: "base.img", STATUS: "1" })).exitCode).to.equal(
@@ -128,7 +146,7 @@ describe("Packer", function () {
       for (const [env, message] of [
         [{ TEMPLATE: "fedora" }, "one of: debian gpu ubuntu"],
         [{ TEMPLATE: "gpu" }, "make packer-build TEMPLATE=debian"],
-        [{ TEMPLATE: "ubuntu" }, "K3S_BINARY"],
+        [{ TEMPLATE: "ubuntu" }, "make packer-packages KUBERNETES=k3s"],
         [{ ACCELERATOR: "auto" }, "Use tcg or kvm"],
         [{ NVIDIA_SERIES: "470" }, "Use 535 or 550"],
         [{ BASE_IMAGE: "absent.img" }, "does not exist"],
