@@ -18,28 +18,16 @@ jobs:
     runs-on: ${{ vars.RELEASE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 360
     permissions:
-      # To create the release. Only the last step gets the token.
+      # To create the release. Only the step that does so gets the token.
       contents: write
-    container:
-      image: debian:13
-      # The tests boot containers, and the image build mounts file systems.
-      options: --privileged --init
-      volumes:
-        # Overlay mounts cannot use the container's own file system.
-        - /tmp
-        - /var/tmp
-        - /var/lib/cluster-os-lab
-        # The lab loads br_netfilter.
-        - /lib/modules:/lib/modules:ro
-        - /usr/local/lib/android:/unused/android
-        - /usr/local/.ghcup:/unused/ghcup
-        - /usr/share/dotnet:/unused/dotnet
-        - /usr/share/swift:/unused/swift
-        - /opt/hostedtoolcache:/unused/tools
     steps:
-      - name: Delete the hosted runner's preinstalled SDKs
-        if: runner.environment == 'github-hosted'
-        run: find /unused -mindepth 2 -delete
+      - uses: actions/checkout@v5
+        with:
+          # The packages' versions come from the history.
+          fetch-depth: 0
+          persist-credentials: false
+
+      - run: .ci/start-container 13
 
       - name: Check the disk space and the signing key
         env:
@@ -55,46 +43,39 @@ jobs:
           fi
 
       - name: Install what the Makefile does not
-        run: |
-          apt-get update
-          apt-get install --yes --no-install-recommends ca-certificates cargo gh git make
-          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+        run: .ci/exec apt-get install --yes --no-install-recommends cargo gh
 
-      - uses: actions/checkout@v5
-        with:
-          # The packages' versions come from the history.
-          fetch-depth: 0
-          persist-credentials: false
-
-      - run: make deps
-      - run: make release-check-tag
-        env:
-          TAG: ${{ github.ref_name }}
-      - run: make test
-      - run: make image usb
+      - run: .ci/exec make deps
+      - run: .ci/exec make release-check-tag TAG="$GITHUB_REF_NAME"
+      - run: .ci/exec make test
+      - run: .ci/exec make image usb
       - name: Make room for the ARM64 build
-        run: rm -rf dist/*.raw dist/*.img ~/.cache/cluster-os/{disk-image,lab-root}
-      - run: make image ARCH=arm64
+        run: .ci/exec bash -c 'rm -rf dist/*.raw dist/*.img ~/.cache/cluster-os/{disk-image,lab-root}'
+      - run: .ci/exec make image ARCH=arm64
 
       - name: Check and sign the release
         env:
           KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
         run: |
-          key="$RUNNER_TEMP/signing-key"
-          trap 'rm -f "$key"' EXIT
-          (umask 077 && printf '%s\n' "$KEY" >"$key")
-          unset KEY
-          make release SIGNING_KEY="$key"
+          trap '.ci/exec rm -f /run/signing-key' EXIT
+          printf '%s\n' "$KEY" | .ci/exec sh -c 'umask 077 && cat >/run/signing-key'
+          .ci/exec make release SIGNING_KEY=/run/signing-key
 
       - name: Make room for the sources
-        run: rm -rf dist/*.raw ~/.cache/cluster-os/{disk-image,root-tree}*
-      - run: make release-sources
-      - run: make release-assets
+        run: .ci/exec bash -c 'rm -rf dist/*.raw ~/.cache/cluster-os/{disk-image,root-tree}*'
+      - run: .ci/exec make release-sources
+      - run: .ci/exec make release-assets
 
       - name: Create the draft release
         env:
           GH_TOKEN: ${{ github.token }}
           TAG: ${{ github.ref_name }}
         run: >-
+          docker exec --env GH_TOKEN cluster-os-ci
           gh release create "$TAG" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --title "Cluster-OS $TAG"
           --notes-file dist/release/SOURCES.md dist/release-assets/*
+
+      - name: Remove the container
+        # A self-hosted runner would keep it.
+        if: always()
+        run: docker rm --force --volumes cluster-os-ci
