@@ -49,6 +49,8 @@ async function signalMds(signal: "STOP" | "CONT"): Promise<void> {
 /** Arms the watchdog until the next boot, with the shipped settings and a shorter period. */
 async function armWatchdog({ machine }: LabNode): Promise<void> {
   const settings = `${await readFile(WATCHDOG, "utf8")}RuntimeWatchdogSec=${PERIOD_S}\n`;
+  // QEMU's chipset has a watchdog too, whose reset leaves nothing on the console.
+  await machine.run(["sh", "-c", "[ ! -d /sys/module/iTCO_wdt ] || modprobe --remove iTCO_wdt"]);
   const script = `[ -e /dev/watchdog ] || modprobe softdog; mkdir -p ${DROP_INS}; cat >${DROP_INS}/watchdog.conf`;
   await machine.run(["sh", "-ec", `${script}; systemctl daemon-reload`], { stdin: Buffer.from(settings) });
   await cluster.eventually("systemd holds the watchdog", async () =>
