@@ -10,6 +10,7 @@ import {
   MemberListEntry,
   NetbootStatus,
   GossipKeyReport,
+  SelftestReport,
 } from "@cluster-os/api";
 import {
   CONFIG_FILE_PATH,
@@ -125,6 +126,9 @@ export function commandLinePage(): string {
     "## cluster-os doctor -o json",
     "A list with one entry per node that was checked. The exit code is 1 if any entry has findings, otherwise 0.",
     fieldTable(fieldsOf(kubernetesSchema(DoctorReportEntry))),
+    "## cluster-os selftest -o json",
+    "The results of the [self-test](../guides/troubleshooting.md#self-test). The exit code is 1 if any has failed, otherwise 0.",
+    fieldTable(fieldsOf(kubernetesSchema(SelftestReport))),
     "## cluster-os config check -o json",
     "The result for one [config file](config-file.md). The exit code is 1 if the file is invalid, otherwise 0.",
     fieldTable(

@@ -170,3 +170,46 @@ export const DoctorReportEntry = z.object({
 /** `cluster-os doctor -o json`: one entry per node. */
 export const DoctorReport = z.array(DoctorReportEntry);
 export type DoctorReport = z.infer<typeof DoctorReport>;
+
+export const SelftestResult = z.object({
+  check: z
+    .enum([
+      "node",
+      "port",
+      "pod",
+      "dns",
+      "service",
+      "volume",
+      "file",
+      "hub",
+      "job",
+      "disk",
+      "home",
+      "gpu",
+      "mpi",
+    ])
+    .describe("What was tested."),
+  nodes: z
+    .array(z.string())
+    .describe(
+      "The node, both ends of a link, or none for the cluster. If all links of a node are bad, only that node.",
+    ),
+  result: z
+    .enum(["passed", "warning", "failed", "not-tested"])
+    .describe("`warning`: it works, but is slow or incomplete."),
+  detail: z.string().describe("What was observed."),
+  value: z
+    .number()
+    .optional()
+    .describe("The measurement: Mbit/s for `mpi` and `port`, otherwise milliseconds."),
+  next: z.string().optional().describe("What to do about a failure or a warning."),
+});
+export type SelftestResult = z.infer<typeof SelftestResult>;
+
+/** `cluster-os selftest -o json`. */
+export const SelftestReport = z.object({
+  time: z.iso.datetime().describe("When the test started."),
+  version: z.string().describe("The version of Cluster-OS that ran it."),
+  results: z.array(SelftestResult).describe("One entry for each check and node or link."),
+});
+export type SelftestReport = z.infer<typeof SelftestReport>;

@@ -17,6 +17,8 @@ export {
   MemberListEntry,
   MemberListStatus,
   ramText,
+  SelftestReport,
+  SelftestResult,
   ServiceStates,
 } from "./cli-output.ts";
 export {

@@ -11,6 +11,7 @@ const CLUSTER_COMMANDS: CommandTable = {
     status: async () => (await import("./status.ts")).status,
     members: async () => (await import("./members.ts")).members,
     doctor: async () => (await import("./doctor.ts")).doctor,
+    selftest: async () => (await import("./selftest.ts")).selftest,
     "support-bundle": async () => (await import("./support-bundle.ts")).supportBundle,
     firewall: async () => (await import("./firewall.ts")).firewall,
     kubectl: async () => (await import("./kubectl.ts")).kubectl,

@@ -1,4 +1,5 @@
 import { kubectlCommand } from "../../cluster/kubectl.ts";
+import { REPORT_PATH } from "../selftest/results.ts";
 
 /** The command whose output becomes each file. None reads a key, a Secret, a process's arguments or a path under /home. */
 export type Sources = Readonly<Record<string, readonly string[]>>;
@@ -24,6 +25,7 @@ const get = (...args: string[]): readonly string[] =>
 export const NODE_SOURCES: Sources = {
   "status.txt": ["cluster-os", "status"],
   "doctor.txt": ["cluster-os", "doctor"],
+  "selftest.txt": shell(`cat ${REPORT_PATH} 2>/dev/null || echo "No self-test has run on this node."`),
   "system.txt": shell(
     "date -Is; uname -a; cat /etc/os-release; uptime; free -m; df -h / /var/lib; lsblk; cat /proc/mounts",
   ),
