@@ -25,6 +25,13 @@ export async function addInterface(machine: number, name: string): Promise<void>
   await inFabric("ip", "link", "set", port, "master", BRIDGE, "up");
 }
 
+/** Limits what a machine receives to a rate such as "20mbit", until the result is disposed of. */
+export async function limitBandwidth(machine: number, rate: string): Promise<AsyncDisposable> {
+  const port = ["dev", `m${machine}`, "root"];
+  await inFabric("tc", "qdisc", "replace", ...port, "tbf", "rate", rate, "burst", "128k", "latency", "50ms");
+  return { [Symbol.asyncDispose]: () => inFabric("tc", "qdisc", "delete", ...port) };
+}
+
 async function inFabric(...args: readonly string[]): Promise<void> {
   await execa("ip", ["netns", "exec", FABRIC, ...args]);
 }
