@@ -6,7 +6,7 @@ import { requireKubectlSuccess } from "@cluster-os/tools/cluster";
 import { expect } from "chai";
 import type { Context } from "../src/cluster/context.ts";
 import { Server } from "../src/cluster/server.ts";
-import { NAME } from "../src/commands/selftest/objects.ts";
+import { claim, NAME } from "../src/commands/selftest/objects.ts";
 import { withSession, type Session } from "../src/commands/selftest/session.ts";
 import { directly } from "./real-api.ts";
 import { FakeMachine } from "./support.ts";
@@ -28,9 +28,10 @@ describe("the self-test's lock and clean-up, on a real API server", function () 
   const start = <T>(
     work: (session: Session) => Promise<T>,
     signal = new AbortController().signal,
+    pollMs = 10,
   ): Promise<T> => {
     const stderr = { write: (text: string) => void (notices += text) };
-    const context = { clock: systemClock, pollMs: 10, program: "cluster-os", stderr } as Context;
+    const context = { clock: systemClock, pollMs, program: "cluster-os", stderr } as Context;
     return withSession(new Server(host, context), Timeouts.DEFAULT, signal, work);
   };
   const errorOf = (running: Promise<unknown>): Promise<string> => running.then(() => "no error", String);
@@ -67,6 +68,22 @@ describe("the self-test's lock and clean-up, on a real API server", function () 
     expect(await running).to.contain("interrupted");
     expect(await errorOf(session.run(1, ["srun"]))).to.contain("interrupted");
     expect(host.ran.at(-1)).to.contain("scancel");
+    expect(await owners()).to.equal("");
+  });
+
+  it("lets its claim bind before it deletes the owner", async () => {
+    let binding: Promise<string> | undefined;
+    await start(
+      async ({ uid }) => {
+        const object = claim(uid);
+        requireKubectlSuccess(await api.kubectl(["create", "--filename=-"], { input: object }));
+        const bind = `patch pvc ${object.metadata.name} --patch={"spec":{"volumeName":"pvc-1"}}`;
+        binding = owners().then((seen) => kubectl(bind).then(() => seen));
+      },
+      undefined,
+      500,
+    );
+    expect(await binding).to.equal(`job.batch/${NAME}`);
     expect(await owners()).to.equal("");
   });
 

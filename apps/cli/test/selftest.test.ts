@@ -10,7 +10,14 @@ import { renderReport, sortResults } from "../src/commands/selftest/render.ts";
 import { failed, notTested, passed, type Result } from "../src/commands/selftest/results.ts";
 import { expectGolden, FakeMachine, nodeStatus, type } from "./support.ts";
 
-const TARGET: Target = { name: "a", takesPods: true, hasStorage: true, partitions: ["all"], gpus: [] };
+const TARGET: Target = {
+  name: "a",
+  meshAddress: undefined,
+  takesPods: true,
+  hasStorage: true,
+  partitions: ["all"],
+  gpus: [],
+};
 const CARD = { address: "0000:01:00.0", vendor: "NVIDIA", device: "0x2204", file: "/dev/nvidia0" } as const;
 const HARDWARE = { cpu: 4, memory: "8Gi", gpus: 0 };
 
@@ -187,6 +194,14 @@ describe("the self-test's results", () => {
     ]);
   });
 
+  it("blames the blocked link, and no node, if it stalls storage everywhere", () => {
+    const jobs = Object.entries({ a: [], b: ["c"], c: ["b"] }).flatMap(([name, unreachable]) => {
+      const lines = [...good, { host: name, unreachable }, { shared: { error: "no response" } }];
+      return judgeJob({ ...TARGET, name }, output(lines, 124));
+    });
+    expect(findings(compare(jobs))).to.deep.equal(["failed link b,c", "failed home "]);
+  });
+
   it("fails a job that gives no result or runs elsewhere", () => {
     expect(findings(judgeJob(TARGET, output([], 0)))).to.deep.equal(["failed job a"]);
     expect(findings(judgeJob({ ...TARGET, name: "b" }, output(good)))).to.deep.equal(["failed job b"]);
@@ -222,6 +237,7 @@ describe("the self-test's results", () => {
       "disk passed",
       "home failed",
       "gpu failed",
+      "link passed",
     ]);
   });
 

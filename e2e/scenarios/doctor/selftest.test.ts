@@ -18,7 +18,7 @@ const cluster = scenario({
   features: "all",
   ...SLOW_NODES,
   up: ["--mpi"],
-  minutes: 15,
+  minutes: 12,
   diskGib: 16,
   group: "cluster",
 });
@@ -52,7 +52,7 @@ describe("the self-test", function () {
       `--namespace=${NAMESPACE}`,
       "--no-headers",
     );
-    const jobs = await shell(a, "squeue --noheader --format=%j");
+    const jobs = await shell(a, "squeue --noheader --format=%j; pgrep --list-full --exact srun || true");
     return `${objects}\n${jobs}`.split("\n").filter((line) => line.includes("selftest"));
   }
 
@@ -86,7 +86,7 @@ describe("the self-test", function () {
       );
       const results = await selftest(0);
       expect(having(results, "not-tested")).to.deep.equal([]);
-      for (const check of ["pod", "dns", "service", "volume", "file", "job", "disk", "home", "mpi"])
+      for (const check of ["link", "pod", "dns", "service", "volume", "file", "job", "disk", "home", "mpi"])
         expect(
           results.filter((one) => one.check === check),
           check,
@@ -129,7 +129,10 @@ describe("the self-test", function () {
 
   for (const signal of ["INT", "HUP", "KILL"])
     it(`leaves nothing after SIG${signal}`, async () => {
-      await shell(a, `systemd-run --collect --unit=${UNIT} --property=KillMode=process cluster-os selftest`);
+      await shell(
+        a,
+        `systemctl reset-failed ${UNIT} || true; systemd-run --unit=${UNIT} --property=KillMode=process cluster-os selftest`,
+      );
       const started =
         signal === "HUP"
           ? "kubectl get pods -n cluster-os | grep -q selftest"
@@ -139,14 +142,14 @@ describe("the self-test", function () {
         `timeout 300 sh -c 'until ${started}; do sleep 0.3; done'; systemctl kill --kill-whom=main --signal=${signal} ${UNIT}`,
       );
       await eventually("the command exits", async () =>
-        expect(await shell(a, `systemctl is-active ${UNIT} || true`)).to.equal("inactive"),
+        expect(await shell(a, `systemctl show --value --property=MainPID ${UNIT}`)).to.equal("0"),
       );
       // Only a test that was killed waits for its deadline.
       if (signal !== "KILL") expect((await leftovers()).join()).not.to.contain(`job.batch/${NAME}`);
       await expectNothingLeft();
     });
 
-  it("finds a blocked link", async () => {
+  it("finds a link on which MPI hangs", async () => {
     const rules = `table inet blocked { chain in { type filter hook input priority -10; ip saddr ${c.meshAddress} tcp dport 1024-1100 drop; }; }`;
     await shell(b, `nft '${rules}'`);
     try {
@@ -173,5 +176,29 @@ describe("the self-test", function () {
       await shell(b, 'if [ "$(stat -fc %T /shared)" = tmpfs ]; then umount /shared; fi');
     }
     await expectNothingLeft();
+  });
+
+  // Last, because it can stall storage on all nodes.
+  it("finds a blocked link, and does not blame the third node", async () => {
+    await shell(
+      b,
+      `nft 'table inet blocked { chain in { type filter hook input priority -10; ip saddr ${c.meshAddress} drop; }; }'`,
+    );
+    try {
+      const results = await selftest(1);
+      expect(having(results, "failed").filter((line) => line.startsWith("link"))).to.deep.equal([
+        `link ${[b.name, c.name].toSorted().join()}`,
+      ]);
+      expect(having(results, "failed").filter((line) => line.endsWith(` ${a.name}`))).to.deep.equal([]);
+    } finally {
+      await shell(b, "nft delete table inet blocked");
+    }
+    // A volume that was being created during the stall can leave its empty directory.
+    await eventually(
+      "nothing is left",
+      async () => expect(await leftovers()).to.deep.equal([]),
+      3 * MINUTE_MS,
+    );
+    expect(await shell(a, "ls -A /shared")).not.to.match(/^tmp/m);
   });
 });

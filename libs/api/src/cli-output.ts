@@ -176,6 +176,7 @@ export const SelftestResult = z.object({
     .enum([
       "node",
       "port",
+      "link",
       "pod",
       "dns",
       "service",

@@ -57,14 +57,13 @@ async function runChecks(
     throw new CommandError(`the cluster has no node named ${only}`, { hint: `${program} members` });
   const queue = await observeSlurm(session, clusterNodes);
   const plan = planTest({ clusterNodes, nodes, slurm: queue.slurm }, only);
-  const withPods = plan.targets.filter(({ takesPods }) => takesPods);
 
   stderr.write("Testing pods, volumes and the hub ...\n");
   const ofPods = await Promise.all([
-    testNetwork(session, withPods),
+    testNetwork(session, plan.targets),
     testVolume(
       session,
-      withPods.filter(({ hasStorage }) => hasStorage),
+      plan.targets.filter(({ hasStorage }) => hasStorage),
     ),
     testHub(session, clusterNodes, self),
   ]);

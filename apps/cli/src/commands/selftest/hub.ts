@@ -23,11 +23,13 @@ export async function testHub(
   self: string,
 ): Promise<readonly Result[]> {
   const { host, context } = session.server;
-  const hub = await waitForApi(context, () =>
-    readObject<JupyterHubObject>(host, { resource: JupyterHub, name: JUPYTERHUB_NAME }),
-  );
+  const query = { resource: JupyterHub, name: JUPYTERHUB_NAME };
+  const read = () => waitForApi(context, () => readObject<JupyterHubObject>(host, query));
+  const readyOf = (hub: JupyterHubObject) => findCondition(hub.status?.conditions, "Ready");
+  // In a new cluster, the hub is the last to start.
+  const hub = await session.poll(30, read, (seen) => !seen || readyOf(seen)?.status === "True");
   if (!hub) return [notTested("hub", [], "the cluster has no JupyterHub")];
-  const ready = findCondition(hub.status?.conditions, "Ready");
+  const ready = readyOf(hub);
   if (ready?.status !== "True")
     return [failed("hub", [], `not ready (${ready?.reason ?? "starting"})`, NEXT)];
   const doors = nodes.filter(

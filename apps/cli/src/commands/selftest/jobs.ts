@@ -46,12 +46,15 @@ export async function testJobs(session: Session, all: readonly Target[]): Promis
   const targets = all.filter(({ partitions }) => partitions.length > 0);
   if (targets.length === 0) return [];
   const script = (await session.run(10, ["cat", SCRIPT])).stdout;
+  const volume = (await session.findVolume()) ?? "";
+  const peers = all.flatMap(({ name, meshAddress }) => (meshAddress ? `${name}@${meshAddress}` : []));
   const jobs = await Promise.all(
     targets.map(async (target) => {
       const { hasStorage, gpus } = target;
       const parts = [
-        ...(hasStorage ? ["--shared"] : []),
+        ...(hasStorage ? [`--shared=${volume}`] : []),
         ...gpus.map(({ address, file }) => `${address}=${file}`),
+        ...peers,
       ];
       const options = ["--mpi=none", ...(gpus.length > 0 ? [`--gres=gpu:${gpus.length}`] : [])];
       const job = await srun(session, script, [target], options, [

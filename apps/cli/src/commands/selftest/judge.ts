@@ -75,10 +75,14 @@ export function judgeJob({ name, hasStorage, gpus }: Target, job: Captured): rea
       judge("gpu", address, (bytes) => (bytes > 0 ? "CUDA copies to and from it" : "a job can open it")),
     ),
   ];
-  const isUnexplained = job.exitCode !== 0 && results.every(({ result }) => result === "passed");
-  return isUnexplained
-    ? results.with(0, failed("job", [name], `it did not end: ${describeFailure(job)}`))
-    : results;
+  if (job.exitCode !== 0 && results.every(({ result }) => result === "passed"))
+    results[0] = failed("job", [name], `it did not end: ${describeFailure(job)}`);
+  const unreachable = z.array(z.string()).safeParse(output["unreachable"]).data;
+  if (unreachable?.length === 0) results.push(passed("link", [name], "reaches all tested nodes"));
+  return [
+    ...results,
+    ...(unreachable ?? []).map((peer) => failed("link", [name, peer].sort(), "no reply to ping")),
+  ];
 }
 
 export function judgeLink(nodes: readonly string[], job: Captured): Result {
@@ -96,7 +100,9 @@ function round(value: number): number {
 
 /** Warns about slow nodes and links, and attributes bad links to the node that they have in common. */
 export function compare(results: readonly Result[]): readonly Result[] {
-  const slowed = results.map((result) => judgeSpeed(result, results));
+  // Both ends report a blocked link.
+  const distinct = [...new Map(results.map((result) => [JSON.stringify(result), result])).values()];
+  const slowed = mergeStorageFailures(distinct).map((result) => judgeSpeed(result, results));
   return slowed.map((result) => {
     const { check, nodes, detail } = result;
     if (!isBad(result)) return result;
@@ -113,6 +119,17 @@ export function compare(results: readonly Result[]): readonly Result[] {
       return culprit === undefined ? result : failed(check, own.nodes, own.detail);
     return own.next === undefined ? warned(own, `${LIMITS[check]?.next} ${own.nodes.join(" and ")}`) : own;
   });
+}
+
+/** If storage fails on every node, none of them is the cause. One blocked link can stall it for all. */
+function mergeStorageFailures(results: readonly Result[]): readonly Result[] {
+  const homes = results.filter(({ check, result }) => check === "home" && result !== "not-tested");
+  if (homes.length < 2 || homes.some(({ result }) => result !== "failed")) return results;
+  const next = "fix failed nodes and links first, then run `cluster-os status`";
+  return [
+    ...results.filter((one) => !homes.includes(one)),
+    failed("home", [], `on all tested nodes: ${homes[0]?.detail}`, next),
+  ];
 }
 
 function isBad({ result }: Result): boolean {
@@ -135,10 +152,10 @@ function judgeSpeed(result: Result, all: readonly Result[]): Result {
     : result;
 }
 
-/** The one end of a link whose other links are bad too, while a link between other nodes is good. */
+/** The end of a bad link that has another bad link, unless both ends have. */
 function culpritOf({ check, nodes, result }: Result, all: readonly Result[]): string | undefined {
   const links = all.filter((one) => one.check === check && one.nodes.length === 2);
-  if (nodes.length !== 2 || !links.some((one) => one.result === "passed")) return undefined;
+  if (nodes.length !== 2) return undefined;
   const culprits = nodes.filter(
     (node) => links.filter((one) => one.nodes.includes(node) && one.result === result).length > 1,
   );

@@ -1,11 +1,19 @@
 /** The Kubernetes objects of a self-test. */
 import { NAMESPACE } from "@cluster-os/api";
-import type { AnyObject } from "@cluster-os/kube";
+import type { AnyObject, KubeObject, Resource } from "@cluster-os/kube";
 
 export const NAME = "cluster-os-selftest";
 export const LABEL = "cluster-os.dev/selftest";
 export const PORT = 8080;
 const IMAGE = "registry.local/cluster-os/probe:1";
+
+export const CLAIMS: Resource<KubeObject & { readonly spec?: { readonly volumeName?: string } }> = {
+  group: "",
+  version: "v1",
+  kind: "PersistentVolumeClaim",
+  plural: "persistentvolumeclaims",
+  namespaced: true,
+};
 
 /**
  * A Job without pods. It is the lock against a second test, and owns all other objects. Unless its deadline is extended,

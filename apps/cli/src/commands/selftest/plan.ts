@@ -26,6 +26,7 @@ export interface SlurmNode {
 
 export interface Target {
   readonly name: string;
+  readonly meshAddress: string | undefined;
   readonly takesPods: boolean;
   readonly hasStorage: boolean;
   /** Empty if the node gets no job. */
@@ -111,7 +112,9 @@ function planNode(clusterNode: ClusterNodeObject, { nodes, slurm }: Observed): P
   const gpus = offeredGpus(cards, usable?.gpus ?? 0);
   for (const card of cards) if (!card.integrated && !gpus.includes(card)) results.push(unusedGpu(name, card));
   const hasStorage = mounted !== undefined && mounted.status !== "False";
-  return { targets: [{ name, takesPods, hasStorage, partitions: usable?.partitions ?? [], gpus }], results };
+  const meshAddress = status.addresses?.find(({ type }) => type === "Mesh")?.address;
+  const partitions = usable?.partitions ?? [];
+  return { targets: [{ name, meshAddress, takesPods, hasStorage, partitions, gpus }], results };
 }
 
 function judgePort(name: string, capabilities: NodeCapabilities | undefined): readonly Result[] {

@@ -1,12 +1,12 @@
 /** The checks that run in pods. */
 import { NAMESPACE } from "@cluster-os/api";
 import type { AnyObject, KubeObject } from "@cluster-os/kube";
-import { resourceOf, RESOURCES, type Resource } from "@cluster-os/kube/resource";
+import { resourceOf, RESOURCES } from "@cluster-os/kube/resource";
 import { creating } from "../../cluster/api-objects.ts";
 import type { Captured } from "../../cluster/hosts.ts";
 import { kubectlCommand } from "../../cluster/kubectl.ts";
 import { describeFailure } from "./judge.ts";
-import { claim, LABEL, nameOf, PORT, volumePod, webPod, webService } from "./objects.ts";
+import { claim, CLAIMS, LABEL, nameOf, PORT, volumePod, webPod, webService } from "./objects.ts";
 import { nextInRing, type Target } from "./plan.ts";
 import { failed, notTested, passed, type Check, type Result } from "./results.ts";
 import type { Session } from "./session.ts";
@@ -26,14 +26,6 @@ interface Seen extends KubeObject {
     }[];
   };
 }
-
-const CLAIMS: Resource<Seen> = {
-  group: "",
-  version: "v1",
-  kind: "PersistentVolumeClaim",
-  plural: "persistentvolumeclaims",
-  namespaced: true,
-};
 
 /** A pod on each node resolves its own Service, and requests the next node's. */
 export async function testNetwork(session: Session, targets: readonly Target[]): Promise<readonly Result[]> {
@@ -63,12 +55,10 @@ export async function testNetwork(session: Session, targets: readonly Target[]):
 
 /** A pod on each node writes a file to one volume, and reads the file of the next node that could write. */
 export async function testVolume(session: Session, targets: readonly Target[]): Promise<readonly Result[]> {
+  const { uid } = session;
   if (targets.length === 0) return [notTested("volume", [], "no tested node has shared storage")];
-  const { uid, server } = session;
-  const { metadata } = await create(session, claim(uid));
-  const isBound = ({ status }: Seen): boolean => status?.phase === "Bound";
-  const read = () => server.call("read the test's volume", (client) => client.get(CLAIMS, metadata));
-  if (!isBound(await session.poll(START_SECONDS, read, isBound)))
+  await create(session, claim(uid));
+  if ((await session.poll(START_SECONDS, session.findVolume, Boolean)) === undefined)
     return [failed("volume", [], "no volume was created for a claim", "run `cluster-os status`")];
   const { running, failures } = await startPods(session, "volume", targets, volumePod);
   const inPod = (node: string, args: readonly string[], expected: string) =>
@@ -91,7 +81,8 @@ export async function testVolume(session: Session, targets: readonly Target[]): 
   return [...failures, ...writes, ...reads];
 }
 
-function create({ server }: Session, object: AnyObject): Promise<Seen> {
+function create({ server, signal }: Session, object: AnyObject): Promise<Seen> {
+  signal.throwIfAborted();
   return server.call(`create the test's ${object.kind}`, creating(resourceOf(object, [CLAIMS]), object));
 }
 
@@ -102,7 +93,7 @@ async function startPods(
   podOf: typeof webPod,
 ): Promise<{ running: readonly string[]; failures: readonly Result[] }> {
   const pods = new Map<string, string>();
-  for (const { name } of targets)
+  for (const { name } of targets.filter(({ takesPods }) => takesPods))
     pods.set((await create(session, podOf(session.uid, name))).metadata.name, name);
   const list = async (): Promise<readonly Seen[]> => {
     const options = { namespace: NAMESPACE, labelSelector: LABEL };

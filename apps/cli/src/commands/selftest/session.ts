@@ -8,18 +8,22 @@ import { tryApi, type ApiCall } from "../../cluster/api-call.ts";
 import { creating } from "../../cluster/api-objects.ts";
 import type { Captured } from "../../cluster/hosts.ts";
 import type { Server } from "../../cluster/server.ts";
-import { NAME, ownerObject } from "./objects.ts";
+import { CLAIMS, NAME, nameOf, ownerObject } from "./objects.ts";
 
 const OWNER = { name: NAME, namespace: NAMESPACE };
 /** How long the objects outlive a test that was killed. A new test waits longer than this for the lock. */
 const LEASE_SECONDS = 60;
 const RENEW_POLLS = 20;
+const BIND_POLLS = 30;
 
 export interface Session {
   readonly server: Server;
   readonly timeouts: Timeouts;
   /** Of the Job that owns the test's objects. */
   readonly uid: string;
+  readonly signal: AbortSignal;
+  /** The name of the test's volume, once its claim is bound. */
+  readonly findVolume: () => Promise<string | undefined>;
   /** Runs a program on the server, for a limited time. Throws once the session has ended. */
   run(seconds: number, argv: readonly string[], input?: string): Promise<Captured>;
   /** Repeats `attempt` until `isDone` or for a limited time, and returns its last result. */
@@ -40,10 +44,14 @@ export async function withSession<T>(
   const bounded = (seconds: number, argv: readonly string[], input: string = ""): Promise<Captured> =>
     host.capture(["timeout", "--kill-after=5", String(timeouts.seconds(seconds)), ...argv], { input });
   const cancelJobs = () => bounded(10, ["scancel", "--user=root", `--name=${NAME}`]);
+  const findClaim = () =>
+    tryCall(server, (client) => client.find(CLAIMS, { name: nameOf(uid, "data"), namespace: NAMESPACE }));
   const session: Session = {
     server,
     timeouts,
     uid,
+    signal,
+    findVolume: async () => (await findClaim())?.spec?.volumeName,
     run: async (...args) => (signal.throwIfAborted(), bounded(...args)),
     async poll(seconds, attempt, isDone) {
       const deadline = context.clock.now() + timeouts.ms(1000 * seconds);
@@ -60,6 +68,12 @@ export async function withSession<T>(
   } finally {
     end.abort();
     await cancelJobs();
+    // A claim that is deleted before it is bound leaves its empty directory behind.
+    for (let polls = 0; polls < BIND_POLLS; polls++) {
+      const claim = await findClaim();
+      if (!claim || claim.spec?.volumeName) break;
+      await delay(context.pollMs);
+    }
     await tryCall(server, (client) =>
       client.delete(RESOURCES.job, OWNER, { propagationPolicy: "Background", preconditions: { uid } }),
     );
