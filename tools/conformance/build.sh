@@ -10,7 +10,7 @@ trap 'rm -rf "$work"' EXIT
 cp "$kube/go.mod" "$kube/go.sum" "$work"
 cd "$work"
 
-# With the options of tools/kube/build.sh, Go reuses the packages that it has compiled for the nodes.
-export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS='-buildvcs=false -mod=mod -trimpath'
+# With the options of tools/kube/build.sh, Go reuses the packages that it has compiled for the nodes, if GOCACHE has kept them.
+export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS='-buildvcs=false -mod=mod -trimpath -gcflags=all=-dwarf=false'
 nice go build -ldflags '-s -w' -o "$out/" github.com/onsi/ginkgo/v2/ginkgo k8s.io/kubernetes/test/images/agnhost
 nice go test -c -vet=off -ldflags '-s -w' -o "$out/e2e.test" k8s.io/kubernetes/test/e2e

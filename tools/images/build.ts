@@ -60,13 +60,10 @@ async function referencesOf(program: string): Promise<readonly string[]> {
 }
 
 async function buildProbe(path: string): Promise<string> {
-  await execa(
-    "go",
-    ["build", "-mod=readonly", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", path, "."],
-    {
-      cwd: join(import.meta.dirname, "probe"),
-      env: { CGO_ENABLED: "0", ...goEnvironment(TARGET) },
-    },
-  );
+  const options = ["-mod=readonly", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false"];
+  await execa("go", ["build", ...options, "-ldflags", "-s -w", "-o", path, "."], {
+    cwd: join(import.meta.dirname, "probe"),
+    env: { CGO_ENABLED: "0", ...goEnvironment(TARGET) },
+  });
   return path;
 }

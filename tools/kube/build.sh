@@ -73,8 +73,9 @@ for package in k8s.io/component-base/version k8s.io/client-go/pkg/version; do
 done
 
 echo "building Kubernetes $version (some minutes the first time) ..." >&2
+# The linker would drop the debug information. The other Go programs have the same options, so that they share compiled packages.
 CGO_ENABLED=0 GOARCH=$arch_go GOTOOLCHAIN=local GOFLAGS=-buildvcs=false nice go build -modfile="$modules.mod" -mod=readonly -trimpath \
-  -ldflags "$flags" -o "$draft/hyperkube" ./cmd/hyperkube >&2 ||
+  -gcflags=all=-dwarf=false -ldflags "$flags" -o "$draft/hyperkube" ./cmd/hyperkube >&2 ||
   fail "go build failed (see above); if modules could not be fetched, check GOPROXY and the network"
 reported=$("$draft/hyperkube" kubelet --version)
 [ "$reported" = "Kubernetes $version" ] || fail "the result reports '$reported' instead of 'Kubernetes $version'"

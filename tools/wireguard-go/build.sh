@@ -28,6 +28,6 @@ grep -q 'ua\.Zone = ' "$changed/source/conn/bind_std.go" || {
 }
 cd "$changed"
 go mod edit -replace "$module=./source"
-go build -mod=readonly -trimpath -buildvcs=false -ldflags '-s -w' -o "$draft" "$module"
+go build -mod=readonly -trimpath -buildvcs=false -gcflags=all=-dwarf=false -ldflags '-s -w' -o "$draft" "$module"
 chmod 0755 "$draft"
 mv -f "$draft" "$out"
