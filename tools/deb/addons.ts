@@ -27,7 +27,7 @@ export async function buildAddonsImage(): Promise<{ readonly file: string; reado
   return { file: join(directory, "system-addons.tar"), reference };
 }
 
-async function addonsProgram(): Promise<string> {
+export async function addonsProgram(): Promise<string> {
   const directory = await cachedBuild(cacheOf("addons"), await keyOfFiles(SOURCES), async (draft) => {
     await goBuild("addons", join(draft, "addons"));
   });

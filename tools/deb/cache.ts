@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, utimes } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
@@ -43,7 +44,8 @@ export async function cachedBuild(
   );
   if (!exists) {
     await mkdir(directory, { recursive: true });
-    const draft = await mkdtemp(join(directory, "draft."));
+    await removeAbandonedDrafts(directory);
+    const draft = await mkdtemp(join(directory, `draft.${process.pid}.`));
     try {
       await build(draft);
       await rename(draft, entry).catch((error: NodeJS.ErrnoException) => {
@@ -58,6 +60,15 @@ export async function cachedBuild(
   await utimes(entry, now, now);
   await prune(dirname(entry), entry);
   return entry;
+}
+
+/** A killed build leaves its draft. */
+async function removeAbandonedDrafts(directory: string): Promise<void> {
+  for (const name of await readdir(directory)) {
+    const pid = /^draft\.(\d+)\./.exec(name)?.[1];
+    if (pid !== undefined && !existsSync(`/proc/${pid}`))
+      await rm(join(directory, name), { recursive: true, force: true });
+  }
 }
 
 async function prune(directory: string, used: string): Promise<void> {

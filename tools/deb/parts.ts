@@ -21,6 +21,17 @@ export async function wireguardGo(): Promise<string> {
   return join(directory, "wireguard-go");
 }
 
+export async function coredns(): Promise<string> {
+  const directory = await cachedBuild(cacheOf("coredns"), await corednsKey(), async (draft) => {
+    await goBuild("coredns", join(draft, "coredns"));
+  });
+  return join(directory, "coredns");
+}
+
+function corednsKey(): Promise<string> {
+  return keyOfFiles(join(REPOSITORY, "tools/coredns"));
+}
+
 /** Returns the directory with NVIDIA's container toolkit and device plugin, which Debian does not package. */
 export async function nvidiaToolkit(): Promise<string> {
   const sources = ["build.sh", "go.mod", "go.sum"].map((name) =>
@@ -75,15 +86,13 @@ export function debianTree(): Promise<string> {
 export async function images(minor: Minor): Promise<string> {
   return join(
     await cachedBuild(cacheOf("images"), await imagesKey(minor), async (draft) => {
-      const coredns = join(draft, "coredns");
-      await goBuild("coredns", coredns);
       const inputs = [
         "--hyperkube",
         await hyperkube(minor),
         "--root",
         await debianTree(),
         "--coredns",
-        coredns,
+        await coredns(),
       ];
       await execa(process.execPath, [
         join(REPOSITORY, "tools/images/build.ts"),
@@ -136,8 +145,7 @@ export async function imageToolsKey(): Promise<string> {
 }
 
 export async function imagesKey(minor: Minor): Promise<string> {
-  const coredns = await keyOfFiles(join(REPOSITORY, "tools/coredns"));
-  return keyOf(await hyperkubePath(minor), await imageToolsKey(), coredns);
+  return keyOf(await hyperkubePath(minor), await imageToolsKey(), await corednsKey());
 }
 
 /** Runs tools/NAME/build.sh for the target architecture. */

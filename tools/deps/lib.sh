@@ -26,12 +26,14 @@ step() {
     return 0
   fi
   echo "failed after $((SECONDS - started)) s"
-  {
-    tail -n 30 "$log" | sed 's/^/    /'
-    echo "The full output is in $log."
-  } >&2
+  show_log "$log"
   return "$status"
 }
+
+show_log() {
+  tail -n 30 "$1" | sed 's/^/    /'
+  echo "The full output is in $1."
+} >&2
 
 # install_packages NAME TITLE PACKAGE...: installs those of the Debian packages that are missing, as a step.
 install_packages() {

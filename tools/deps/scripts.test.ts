@@ -21,30 +21,4 @@ describe("setting up a host", function () {
     expect(output).to.match(/apt-get install .*--no-remove .* podman/);
     expect(output).to.include("install these yourself").and.not.include("runc");
   });
-
-  for (const [failing, other] of [
-    ["root-tree", "kube"],
-    ["kube", "root-tree"],
-  ] as const) {
-    it(`reports a failure of ${failing} without waiting for ${other}, and stops that build`, async () => {
-      checkout.script(`tools/${other}/build.sh`, "flock running sh -c 'touch started; sleep 90'");
-      checkout.script(
-        `tools/${failing}/build.sh`,
-        "until [ -e started ]; do sleep 0.1; done; echo no mirror; exit 7",
-      );
-      const { exitCode, output } = await checkout.run("tools/deps/build.sh");
-      expect(exitCode).to.equal(7);
-      expect(output).to.include("no mirror").and.include(`${failing}.log`);
-      expect((await checkout.run("flock running true")).exitCode).to.equal(0);
-    });
-
-    it(`builds the packages only after a slower ${other}`, async () => {
-      checkout.script(`tools/${failing}/build.sh`, "true");
-      checkout.script(`tools/${other}/build.sh`, "sleep 0.5; echo core >built");
-      checkout.script("bin/node", "cat built");
-      const { exitCode, output } = await checkout.run("tools/deps/build.sh");
-      expect(exitCode, output).to.equal(0);
-      expect(output).to.match(/^core$/m);
-    });
-  }
 });

@@ -88,13 +88,16 @@ plan_space() {
   space_uses[$device]+=", $(gib "$1") in $2${3:+ ($3)}"
 }
 
-# Counts only what has never been built. A later build reuses most of an earlier one.
+# plan_build_space LAB_SIZE: counts only what has never been built. A later build reuses most of an earlier one.
 plan_build_space() {
-  local size=0
+  local size=0 go=5632
   exists "$cache"/root-tree/lab-* || size=$((size + 3584))
   exists "$cache"/deb/cluster-os/* || size=$((size + 4096))
+  # The build removes its Go caches before the lab starts.
+  if [ -z "${GOCACHE:-}" ] && [ "$(file_system source "$cache")" = "$(file_system source "$labs")" ]; then go=$((go > $1 ? go - $1 : 0)); fi
+  if exists "$cache"/kube/*/hyperkube; then go=0; fi
+  if [ -n "${GOCACHE:-}" ]; then plan_space "$go" "$GOCACHE" GOCACHE; else size=$((size + go)); fi
   plan_space "$size" "$cache" CLUSTER_OS_CACHE
-  exists "$cache"/kube/*/hyperkube || plan_space 5632 "${GOCACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/go-build}" GOCACHE
   exists node_modules || plan_space 1024 "$PWD"
 }
 
@@ -110,16 +113,17 @@ check_space() {
 # check_capacity NODES [FEATURES [STORAGE_SIZES]]: memory and disk space for the build, and for a lab of NODES, which may be 0. These are
 # lower bounds. The lab checks its exact needs (libs/lab/src/preflight.ts), but only after the build.
 check_capacity() {
-  local nodes=$1 node_memory=512 node_space=700 reserve=1024 smaller=${2:+, lower NODES, set FEATURES=none}
+  local nodes=$1 node_memory=512 node_space=700 reserve=1024 lab_space=0 smaller=${2:+, lower NODES, set FEATURES=none}
   if [[ ${2:-all} =~ all|storage ]]; then
     node_memory=1280 reserve=4096
     if [ -z "${3:-}" ]; then node_space=$((node_space + 3072)); fi
   fi
   # A host with 4 GiB, less what its kernel takes, can compile Kubernetes.
   check_memory "$((nodes * node_memory > 3584 ? nodes * node_memory : 3584))" "add memory$smaller, or use another host"
-  plan_build_space
   # A lab that exists has its space already.
-  if ((nodes > 0)) && ! exists "$labs"/*/lab.json; then plan_space "$((nodes * node_space + reserve))" "$labs" CLUSTER_OS_LAB_DIR; fi
+  if ((nodes > 0)) && ! exists "$labs"/*/lab.json; then lab_space=$((nodes * node_space + reserve)); fi
+  plan_build_space "$lab_space"
+  plan_space "$lab_space" "$labs" CLUSTER_OS_LAB_DIR
   check_space "free some$smaller"
 }
 

@@ -129,7 +129,7 @@ describe("make's check of the host", function () {
 
   it("needs less space with a warm cache, a smaller lab, or a lab that exists", async () => {
     disk(19);
-    expect(await rejected("test")).to.include("32.7 GiB of disk space");
+    expect(await rejected("test")).to.include("27.2 GiB of disk space");
     await accepted("cluster FEATURES=none");
     warmCache();
     await accepted("test");

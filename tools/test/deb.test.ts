@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { execFileSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
@@ -246,6 +247,14 @@ describe("deb: the content-addressed cache", () => {
     const attempt = cachedBuild(directory, keyOf("a"), () => Promise.reject(new Error("no space")));
     expect(String(await attempt.catch((error: unknown) => error))).to.include("no space");
     expect(await readdir(directory)).to.deep.equal([]);
+  });
+
+  it("removes the draft of a killed build, but not that of a running one", async () => {
+    const { pid } = spawnSync("true");
+    const running = `draft.${process.ppid}.a`;
+    for (const name of [`draft.${pid}.a`, running]) await mkdir(join(directory, name));
+    await cachedBuild(directory, keyOf("a"), () => Promise.resolve());
+    expect(await readdir(directory)).to.have.members([keyOf("a"), running]);
   });
 
   it("derives keys from content, name and permissions, with unambiguous word boundaries", async () => {

@@ -1,13 +1,11 @@
 import { spawn, type ChildProcess } from "node:child_process";
-import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { access, readdir, readFile, rm } from "node:fs/promises";
-import { homedir } from "node:os";
+import { access, readdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { execa } from "execa";
 import { waitFor } from "@cluster-os/std/drivers";
 
-const SOURCE = resolve(import.meta.dirname, "../../../tools/wireguard-go");
+const BUILD_PART = resolve(import.meta.dirname, "../../../tools/deb/build-part.ts");
 /** The directory of wireguard-go's sockets. All network namespaces share it. */
 export const SOCKET_DIRECTORY = "/var/run/wireguard";
 const PREFIX = "cos-mesh-test";
@@ -21,19 +19,9 @@ export async function reasonToSkip(): Promise<string | undefined> {
   );
 }
 
-/** Builds wireguard-go with tools/wireguard-go, and caches the binary by the hash of that directory. */
+/** Returns the wireguard-go of the packages, and builds it unless it is cached. */
 export async function buildWireGuardGo(): Promise<string> {
-  const hash = createHash("sha256");
-  for (const name of (await readdir(SOURCE)).sort())
-    hash.update(`${name}\0`).update(await readFile(join(SOURCE, name)));
-  const cache = process.env["CLUSTER_OS_CACHE"] ?? join(homedir(), ".cache/cluster-os");
-  const binary = join(cache, "wireguard-go", hash.digest("hex"), "wireguard-go");
-  const exists = await access(binary).then(
-    () => true,
-    () => false,
-  );
-  if (!exists) await execa(join(SOURCE, "build.sh"), [binary]);
-  return binary;
+  return (await execa(process.execPath, [BUILD_PART, "wireguard-go"])).stdout;
 }
 
 export interface LanHost {
