@@ -102,7 +102,8 @@ clean: ## Remove build and test output (caches in ~/.cache/cluster-os stay)
 # With feature packages and less than one core per machine, the default timeouts are too short. A driver may need still longer ones.
 SLOW_NODES = $(shell [ "$(FEATURES)" = none ] || [ "$$(nproc)" -ge $(NODES) ] || echo CLUSTER_OS_LAB_TIMEOUT_SCALE=3)
 
-cluster: node ## Boot NODES machines (default 3) on this host as a cluster with FEATURES (default all) and DRIVER (nspawn, uml or qemu), then run an MPI job
+# "cluster-os up" builds the packages that the lab needs.
+cluster: deps $(if $(filter k3s,$(KUBERNETES)),k3s-program) ## Boot NODES machines (default 3) on this host as a cluster with FEATURES (default all) and DRIVER (nspawn, uml or qemu), then run an MPI job
 	$(SLOW_NODES) cluster-os up --nodes $(NODES) $(addprefix --driver ,$(DRIVER)) $(addprefix --features ,$(FEATURES)) $(addprefix --storage-sizes ,$(STORAGE_SIZES)) $(addprefix --bridge ,$(BRIDGE)) --mpi
 
 lab-update: node_modules ## Put new code on that cluster: ONLY="<packages, or apps such as storage-agent>" (default: its packages)

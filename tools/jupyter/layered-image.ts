@@ -1,7 +1,7 @@
 /** OCI images whose layers are cached one by one, so that a change to the top layer does not pack the others again. */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { copyFile, link, mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { chmod, copyFile, link, mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { execa } from "execa";
@@ -64,6 +64,8 @@ export async function cachedLayer(
       ".",
     ]);
     await rm(scratch, { recursive: true });
+    // As in containerd's store, so that tools/deps/share-files.ts can link the two.
+    await chmod(file, 0o444);
     const hash = createHash("sha256");
     await pipeline(createReadStream(file), hash);
     await writeFile(join(draft, "digest"), `sha256:${hash.digest("hex")}`);

@@ -4,18 +4,25 @@ import { CommandError } from "@cluster-os/std";
 import { execa } from "execa";
 import type { LabDriver } from "../control.ts";
 
-/** Updates the packages and the machines' Debian root file system. It is fast if they are current. */
+/** Updates the packages of these features and the machines' Debian root file system. It is fast if they are current. */
 export async function buildLab(
   repository: string,
   driver: LabDriver,
+  features: readonly string[],
   env: NodeJS.ProcessEnv,
   onStep: (what: string) => void,
 ): Promise<void> {
+  await build(repository, join(repository, "tools/deps/build.sh"), ["--lab", ...features]);
+  onStep("the packages are built");
   for (const [script, ...args] of treeBuilds(driver, env))
     await build(repository, join(repository, script), args);
   onStep("the machines' Debian root file system is ready");
-  await build(repository, process.execPath, [join(repository, "tools/deb/build.ts")]);
-  onStep("the packages are built");
+}
+
+/** Lets the cache share files with the lab's layers, in the background. A failure only costs disk space. */
+export function shareFiles(repository: string): void {
+  const script = join(repository, "tools/deps/share-files.ts");
+  void execa("nice", [process.execPath, script], { reject: false, stdio: "ignore" });
 }
 
 async function build(repository: string, program: string, args: readonly string[]): Promise<void> {

@@ -24,7 +24,7 @@ import type {
   RunOptions,
 } from "../../cluster/hosts.ts";
 import type { LabControl, LabDriver, LabUpOptions } from "../control.ts";
-import { buildLab } from "./build.ts";
+import { buildLab, shareFiles } from "./build.ts";
 import { dialFrom, tunnel } from "./tunnel.ts";
 
 export interface RealLabOptions {
@@ -60,7 +60,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
         ...(bridge !== undefined && { bridge }),
         memoryMib: DRIVERS[driver].memoryMib(env, chosen),
       });
-      await buildLab(repository, driver, env, onStep);
+      await buildLab(repository, driver, chosen, env, onStep);
       const artifacts = await findArtifacts(repository, env, driver, chosen);
       const mirror = lan && chosen.includes("environments") ? await tryMirror(repository, onStep) : undefined;
       const machines = await lab.up({
@@ -73,6 +73,7 @@ export function realLab({ repository, env }: RealLabOptions): LabControl {
         ...(bridge !== undefined && { bridge }),
         onStep: ({ what }) => onStep(what),
       });
+      shareFiles(repository);
       if (mirror !== undefined) await lab.router().serve(CONDA_MIRROR, mirror);
       return machines.map((machine) => new RealLabMachine(machine));
     },
