@@ -81,13 +81,13 @@ describe("building the packages", function () {
 
   for (const signal of ["INT", "TERM", "HUP"]) {
     it(`leaves only Go's caches after SIG${signal}, and removes them once it has succeeded`, async () => {
-      step("kube", `${FILL_GO_CACHES}; ${HANG}`);
+      step("kube", `${FILL_GO_CACHES}; touch "$GOTMPDIR/object"; ${HANG}`);
       step("root-tree", `${AFTER_START}; kill -${signal} "$(cat pid)"`);
       expect((await checkout.run("echo $$ >pid; exec tools/deps/build.sh")).exitCode).to.equal(130);
       expect((await checkout.run("flock --nonblock running true")).exitCode).to.equal(0);
       expect(existsSync(lines("temporary").join())).to.equal(false);
 
-      step("kube", '[ -d "$GOMODCACHE/module" ]');
+      step("kube", '[ -d "$GOMODCACHE/module" ] && rmdir "$GOTMPDIR"');
       step("root-tree", "true");
       expect((await checkout.run("tools/deps/build.sh")).exitCode).to.equal(0);
       expect(readdirSync(join(checkout.path, GO_CACHES, ".."))).to.deep.equal(["go-caches.lock"]);

@@ -10,7 +10,12 @@ use_go_caches() {
   # A user who cannot write to the cache can still get packages from it.
   touch "$go_caches.lock" 2>/dev/null || return 0
   exec 8<"$go_caches.lock"
+  # Without another build, these files are from an interrupted one.
+  if flock --exclusive --nonblock 8; then rm -rf "$go_caches/temporary"; fi
   flock --shared 8
+  # Compiling Kubernetes writes 3.5 GiB there, and Debian 13 keeps /tmp in memory.
+  export GOTMPDIR=$go_caches/temporary
+  mkdir -p "$GOTMPDIR"
   export GOCACHE=${GOCACHE:-$go_caches/build} GOMODCACHE=${GOMODCACHE:-$go_caches/modules}
 }
 
