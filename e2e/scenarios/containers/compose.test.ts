@@ -29,7 +29,7 @@ const LAPTOP_RELAY = `net.createServer((near) => stream.pipeline(near, net.conne
 const cluster = scenario({
   nodes: 1,
   capabilities: ["own-kernel"],
-  env: { CLUSTER_OS_VM_MEMORY: "12288", CLUSTER_OS_VM_CPUS: "2" },
+  env: { CLUSTER_OS_VM_MEMORY: "12288" },
   waits: { atLeastMs: 5 * MINUTE_MS, everyMs: 3000 },
   minutes: 45,
   diskGib: 30,

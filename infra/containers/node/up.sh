@@ -47,11 +47,10 @@ create_config() {
   # Docker creates a directory in place of a missing file.
   if [ -d $config ]; then rmdir $config; fi
   if [ -s $config ]; then return; fi
-  (
-    umask 077
-    printf 'expect: %s\njoinKey: %s\n' "$nodes" "$(head --bytes=32 /dev/urandom | base64)"
-    if [ "$(nproc)" -lt $((nodes * 2)) ]; then echo "timeoutScale: 3"; fi
-  ) | install --mode=0600 /dev/stdin $config
+  # The default timeouts suit two cores per node.
+  local scale=$(((2 * nodes - 1) / $(nproc) + 1))
+  printf 'expect: %s\ntimeoutScale: %s\njoinKey: %s\n' "$nodes" $scale "$(head --bytes=32 /dev/urandom | base64)" |
+    install --mode=0600 /dev/stdin $config
 }
 
 announce() { printf '%d:%02d %s ...\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"; }
