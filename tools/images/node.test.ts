@@ -80,6 +80,13 @@ describe("the image of a node", function () {
     expect(paths()).to.include.members(["usr/sbin/mariadbd", "usr/bin/prometheus", "usr/bin/promtool"]);
   });
 
+  it("keeps the owners, the setuid and setgid bits and the times of Debian's files", async () => {
+    expect(find("usr/bin/su")).to.include({ mode: "-rwsr-xr-x", owner: "0/0" });
+    expect(find("usr/sbin/unix_chkpwd")).to.include({ mode: "-rwxr-sr-x", owner: "0/42" });
+    const { stdout } = await execa("tar", ["-tvf", layer, "usr/bin/su"]);
+    expect(stdout).to.not.include(" 1970-");
+  });
+
   it("shares its mounts, and starts neither udev nor an SSH server", () => {
     const units = "etc/systemd/system";
     expect(paths()).to.include(`${units}/sysinit.target.wants/container-shared-mounts.service`);

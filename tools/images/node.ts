@@ -31,12 +31,7 @@ export async function buildNodeImage({ tree, packages, reference, file }: NodeIm
   try {
     const context = join(work, "context");
     await mkdir(join(context, "packages"), { recursive: true });
-    // Use hard links if the tree is on the same file system. The build only reads them.
-    const tried = await execa("cp", ["--archive", "--link", tree, join(context, "tree")], { reject: false });
-    if (tried.failed) {
-      await rm(join(context, "tree"), { recursive: true, force: true });
-      await execa("cp", ["--archive", "--reflink=auto", tree, join(context, "tree")]);
-    }
+    await execa`tar --create --numeric-owner --xattrs --file ${join(context, "tree.tar")} --directory ${tree} .`;
     await cp(join(NODE_CONTEXT, "root"), join(context, "root"), { recursive: true });
     for (const path of packages) await cp(path, join(context, "packages", basename(path)));
     await buildah(work, context, reference, file);
@@ -48,7 +43,8 @@ export async function buildNodeImage({ tree, packages, reference, file }: NodeIm
 async function buildah(work: string, context: string, reference: string, file: string): Promise<void> {
   // Use one layer, so that files that are copied in and removed again take no space.
   const store = ["--root", join(work, "store"), "--runroot", join(work, "run"), "--storage-driver", "vfs"];
-  const how = ["--format", "docker", "--isolation", "chroot", "--layers=false", "--timestamp", "0"];
+  // No --timestamp: Python would ignore all bytecode, which records the time of its source.
+  const how = ["--format", "docker", "--isolation", "chroot", "--layers=false"];
   const variables = ["--build-arg", `TEST_TOOLS=${(await testTools()).join(" ")}`];
   const what = ["--tag", reference, "--file", join(NODE_CONTEXT, "Containerfile"), context];
   await execa("nice", [
@@ -83,6 +79,8 @@ export interface NodeImageConfig {
 export interface ListedFile {
   /** As `ls` writes it, for example "-rw-------". */
   readonly mode: string;
+  /** "UID/GID" */
+  readonly owner: string;
   readonly bytes: number;
   /** Without the leading slash. */
   readonly path: string;
@@ -110,9 +108,9 @@ export async function readNodeImage(
   const layer = join(directory, manifest.Layers[0] as string);
   const { stdout } = await execa("tar", ["-tvf", layer, "--numeric-owner"], { maxBuffer: 64 * 2 ** 20 });
   const files = stdout.split("\n").map((line): ListedFile => {
-    const [mode = "", , bytes = "0", , , ...rest] = line.split(/\s+/);
+    const [mode = "", owner = "", bytes = "0", , , ...rest] = line.split(/\s+/);
     const [path = ""] = rest.join(" ").split(" -> ");
-    return { mode, bytes: Number(bytes), path: path.replace(/^\.?\//, "").replace(/\/$/, "") };
+    return { mode, owner, bytes: Number(bytes), path: path.replace(/^\.?\//, "").replace(/\/$/, "") };
   });
   return { config, files, layer };
 }

@@ -18,7 +18,6 @@ x-node: &node
   secrets:
     - source: cluster-os.yaml
       target: /etc/cluster-os/cluster-os.yaml
-      mode: 0400
   restart: unless-stopped
   # Unmounting the shared file system can take a minute when the other nodes stop too.
   stop_grace_period: 90s

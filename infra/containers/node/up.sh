@@ -94,7 +94,7 @@ prepare_kernel
 create_config
 load_image
 announce "Starting the nodes"
-docker compose up --detach --pull=never "${services[@]}"
+docker compose --ansi=never up --detach --pull=never "${services[@]}"
 wait_for "SLURM" has_slurm_nodes
 wait_for "the shared /home" on_all findmnt --types=ceph,fuse.ceph-fuse /home
 wait_for "JupyterHub" has_hub
