@@ -59,7 +59,7 @@ describe("run.ts", function () {
     [{ CLUSTER_OS_USE_LAB: "1", CLUSTER_OS_LAB: "absent" }, 'lab "absent" is down'],
   ] as const)
     it(`reports that ${message}`, async () => {
-      expect(await list("doctor", env).catch(String))
+      expect(await list("doctor/doctor", env).catch(String))
         .to.include("exit code 2")
         .and.include(message);
     });
