@@ -6,6 +6,7 @@ import { execa } from "execa";
 import type { Captured } from "../src/cluster/hosts.ts";
 import { compare, judgeJob, judgeLink } from "../src/commands/selftest/judge.ts";
 import { parseSinfo, planTest, ringRounds, type Target } from "../src/commands/selftest/plan.ts";
+import { describeProbeFailure, resultOf } from "../src/commands/selftest/pods.ts";
 import { renderReport, sortResults } from "../src/commands/selftest/render.ts";
 import { failed, notTested, passed, type Result } from "../src/commands/selftest/results.ts";
 import { expectGolden, FakeMachine, nodeStatus, type } from "./support.ts";
@@ -91,6 +92,17 @@ describe("the self-test's plan", () => {
       "not-tested node a",
       "not-tested pod a",
     ]);
+  });
+
+  it("does not fail a node that was drained and then powered off", () => {
+    const { results } = plan(IDLE, { conditions: [] }, { unschedulable: true });
+    expect(findings(results)).to.deep.equal(["not-tested node a"]);
+  });
+
+  it("fails the chosen node if it has left or waits for approval", () => {
+    const clusterNodes = [clusterNode("a", { conditions: [condition("Member", "False")] }), clusterNode("b")];
+    const { results } = planTest({ clusterNodes, nodes: [], slurm: undefined }, "a");
+    expect(findings(results)).to.deep.equal(["failed node a"]);
   });
 
   it("fails a node without its mount, and does not quote the message", () => {
@@ -200,6 +212,23 @@ describe("the self-test's results", () => {
       return judgeJob({ ...TARGET, name }, output(lines, 124));
     });
     expect(findings(compare(jobs))).to.deep.equal(["failed link b,c", "failed home "]);
+  });
+
+  it("names the nodes without storage if another node, which gets no job, has it", () => {
+    const results = [
+      failed("home", ["a"], "gone"),
+      failed("home", ["b"], "gone"),
+      passed("volume", ["c"], ""),
+    ];
+    expect(findings(compare(results))).to.deep.equal(["failed home a", "failed home b"]);
+  });
+
+  it("does not fail a volume because an old probe cannot write", () => {
+    const results = ["usage:\n  probe serve [ADDRESS]   answer", "permission denied"].map((text) => {
+      const error = describeProbeFailure(output([], 1, `${text}\ncommand terminated with exit code 1\n`));
+      return resultOf("volume", ["a"], error, "");
+    });
+    expect(findings(results)).to.deep.equal(["not-tested volume a", "failed volume a"]);
   });
 
   it("fails a job that gives no result or runs elsewhere", () => {

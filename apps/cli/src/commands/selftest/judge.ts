@@ -125,6 +125,10 @@ export function compare(results: readonly Result[]): readonly Result[] {
 function mergeStorageFailures(results: readonly Result[]): readonly Result[] {
   const homes = results.filter(({ check, result }) => check === "home" && result !== "not-tested");
   if (homes.length < 2 || homes.some(({ result }) => result !== "failed")) return results;
+  // A node without a job has only the result of its volume.
+  const affected = homes.flatMap(({ nodes }) => nodes);
+  const writers = results.filter(({ check, result }) => check === "volume" && result === "passed");
+  if (writers.flatMap(({ nodes }) => nodes).some((node) => !affected.includes(node))) return results;
   const next = "fix failed nodes and links first, then run `cluster-os status`";
   return [
     ...results.filter((one) => !homes.includes(one)),

@@ -67,13 +67,15 @@ export function parseSinfo(text: string): ReadonlyMap<string, SlurmNode> {
 
 /** With `only`, two other nodes are tested too, as the far ends of its links and for comparison. */
 export function planTest(observed: Observed, only?: string): Plan {
-  const plans = observed.clusterNodes
+  const members = observed.clusterNodes
     .filter(({ status }) => findCondition(status?.conditions, "Member")?.status !== "False")
-    .toSorted((one, other) => compareText(one.metadata.name, other.metadata.name))
-    .map((node) => planNode(node, observed));
+    .toSorted((one, other) => compareText(one.metadata.name, other.metadata.name));
+  const plans = members.map((node) => planNode(node, observed));
   const all = plans.flatMap(({ targets }) => targets);
   const results = plans.flatMap((plan) => plan.results);
   if (only === undefined) return { targets: all, results };
+  if (!members.some(({ metadata }) => metadata.name === only))
+    return { targets: [], results: [failed("node", [only], "not a member", "run `cluster-os members`")] };
   const chosen = all.find(({ name }) => name === only);
   const peers = all
     .filter((one) => one !== chosen)
@@ -88,12 +90,12 @@ function planNode(clusterNode: ClusterNodeObject, { nodes, slurm }: Observed): P
   } = clusterNode;
   const results = [...judgePort(name, status.capabilities)];
   const without = (result: Result): Plan => ({ targets: [], results: [...results, result] });
+  const { unschedulable, taints = [] } = nodes.find(({ metadata }) => metadata.name === name)?.spec ?? {};
+  if (unschedulable) return without(notTested("node", [name], "cordoned"));
   if (findCondition(status.conditions, "Ready")?.status !== "True")
     return without(
       failed("node", [name], "not ready", `check that ${name} is on, and run \`cluster-os doctor\` on it`),
     );
-  const { unschedulable, taints = [] } = nodes.find(({ metadata }) => metadata.name === name)?.spec ?? {};
-  if (unschedulable) return without(notTested("node", [name], "cordoned"));
   const queue = slurm?.get(name);
   if (queue && (queue.allocatedCpus > 0 || /^planned|-$/.test(queue.state)))
     return without(notTested("node", [name], "busy with jobs or pods"));

@@ -16,6 +16,8 @@ const PROBE_SECONDS = 10;
 /** Each check starts a kubectl on the server. */
 const AT_ONCE = 6;
 const UNREACHABLE = "the API server cannot run a command in the pod";
+/** The probe comes with the Kubernetes package, which an upgrade bundle keeps. That of commit 2597a4c cannot write files. */
+const OLD_PROBE = "the node's test image is too old; `cluster-os upgrade kubernetes` replaces it";
 
 interface Seen extends KubeObject {
   readonly spec?: { readonly clusterIP?: string };
@@ -128,11 +130,22 @@ async function probe(
   const isRight = ({ exitCode, stdout }: Captured): boolean => exitCode === 0 && stdout.startsWith(expected);
   const last = await session.poll(PROBE_SECONDS, () => session.run(PROBE_SECONDS, exec), isRight);
   if (isRight(last)) return undefined;
+  return describeProbeFailure(last);
+}
+
+export function describeProbeFailure(last: Captured): string {
   if (last.exitCode === 0) return "the response is wrong";
+  if (last.stderr.includes("probe serve [ADDRESS]")) return OLD_PROBE;
   return last.stderr.includes("command terminated") ? describeFailure(last) : UNREACHABLE;
 }
 
-function resultOf(check: Check, nodes: readonly string[], error: string | undefined, detail: string): Result {
+export function resultOf(
+  check: Check,
+  nodes: readonly string[],
+  error: string | undefined,
+  detail: string,
+): Result {
+  if (error === OLD_PROBE) return notTested(check, nodes, error);
   return error === undefined ? passed(check, nodes, detail) : failed(check, nodes, error);
 }
 
