@@ -14,7 +14,7 @@ body:
     attributes:
       label: Self-test
       description: >-
-        Paste the output of `sudo cluster-os selftest` on a server, or of `npx cluster-os selftest` for a lab. It takes about two
+        Paste the output of `cluster-os selftest` as root on a server, or of `npx cluster-os selftest` for a lab. It takes about two
         minutes, and has no secrets or user names. If it cannot run, paste its error and the output of `cluster-os version`.
       render: text
     validations:
