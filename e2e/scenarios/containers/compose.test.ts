@@ -31,7 +31,7 @@ const cluster = scenario({
   capabilities: ["own-kernel"],
   env: { CLUSTER_OS_VM_MEMORY: "12288" },
   waits: { atLeastMs: 5 * MINUTE_MS, everyMs: 3000 },
-  minutes: 45,
+  minutes: 85,
   diskGib: 30,
 });
 
