@@ -52,8 +52,8 @@ export function creating<T extends KubeObject>(resource: Resource<T>, object: T)
       .create(resource, { ...object, metadata: { ...metadata, annotations } })
       .catch(async (error: unknown) => {
         if (!(error instanceof KubeError && error.isConflict)) throw error;
-        const live = await client.get(resource, metadata);
-        if (live.metadata.annotations?.[REQUEST_ANNOTATION] !== id) throw error;
+        const live = await client.find(resource, metadata);
+        if (live?.metadata.annotations?.[REQUEST_ANNOTATION] !== id) throw error;
         return live;
       });
 }
