@@ -94,7 +94,7 @@ configure_services() {
     {ceph-crash,rbdmap}.service ceph{,-fuse,-mds,-mgr,-mon,-osd}.target \
     {blk-availability,lvm2-monitor,nvmefc-boot-connections,nvmf-autoconnect,smartmontools}.service xfs_scrub_all.timer \
     prometheus{,-alertmanager,-node-exporter}.service restic-rest-server.{service,socket} \
-    apt-daily.timer apt-daily-upgrade.timer; do
+    apt-daily.timer apt-daily-upgrade.timer man-db.timer; do
     if [ "$(systemctl is-enabled "$unit" 2>/dev/null)" = enabled ]; then systemctl disable "$unit"; fi
   done
   install -d /var/log/journal

@@ -33,8 +33,19 @@ const PACKAGES = [
   "rsync",
   "tini",
   "unzip",
-  "vim-tiny",
   "wget",
+  // Everyday tools that are of use without a compiler.
+  ...["bzip2", "file", "jq", "screen", "strace", "tree", "vim", "xz-utils", "zip", "zsh"],
+  // Wheels from PyPI expect these from the system.
+  ...["libatomic1", "libegl1", "libgl1", "libglib2.0-0t64", "libgomp1"],
+  ...["libice6", "libsm6", "libxext6", "libxrender1"],
+  // For the export to PDF.
+  ...["fonts-freefont-otf", "fonts-symbola", "fonts-wqy-microhei"],
+];
+/** libgl1 and libegl1 depend on Mesa and LLVM, but load them only to draw. */
+const DRIVERS = [
+  ...["libegl-mesa0", "libgbm1", "libgl1-mesa-dri", "libglx-mesa0", "mesa-libgallium"],
+  ...["libllvm19", "libvulkan1", "libz3-4"],
 ];
 
 /** Files that describe the build or its host. */
@@ -57,7 +68,10 @@ const EMPTIED = [
 ];
 
 export async function debianRootKey(): Promise<string> {
-  return keyOf(JSON.stringify([PACKAGES, HOST_FILES, EMPTIED, SERVER_TREE]), await keyOfFiles(BUILDER));
+  return keyOf(
+    JSON.stringify([PACKAGES, DRIVERS, HOST_FILES, EMPTIED, SERVER_TREE]),
+    await keyOfFiles(BUILDER),
+  );
 }
 
 /** Needs root and the network, unless it is cached. */
@@ -71,6 +85,7 @@ export async function debianRoot(architecture: Architecture = TARGET): Promise<s
         stdout: process.stderr,
         stderr: "inherit",
       });
+      await execa("chroot", [root, "dpkg", "--force-depends", "--purge", ...DRIVERS]);
       for (const path of HOST_FILES) await rm(join(root, path), { force: true });
       for (const path of EMPTIED.map((one) => one.replace("TRIPLET", architecture.triplet))) {
         for (const name of await readdir(join(root, path)))

@@ -13,7 +13,7 @@ exec nice unshare --mount --propagation private mmdebstrap \
   --aptopt='Acquire::Languages "none"' \
   --aptopt='Acquire::Retries "3"' \
   --dpkgopt='force-unsafe-io' \
-  --dpkgopt='path-exclude=/usr/share/man/*' \
+  --dpkgopt='path-exclude=/usr/share/man/[a-z][a-z][/_.]*' \
   --dpkgopt='path-exclude=/usr/share/info/*' \
   --dpkgopt='path-exclude=/usr/share/locale/*' \
   --dpkgopt='path-exclude=/usr/share/doc/*' \
