@@ -90,8 +90,7 @@ export function tutorials(cluster: KubernetesCluster): void {
     const labels = { app: "pair" };
     const [target] = await Promise.all([ns.startPod("left", 1, labels), ns.startPod("right", 2, labels)]);
     await ns.reaches("right", target);
-    // Kubernetes accepts leading zeros, and ipset does not.
-    const ingress = [{ from: [{ ipBlock: { cidr: "192.0.2.099/32" } }] }];
+    const ingress = [{ from: [{ ipBlock: { cidr: "192.0.2.99/32" } }] }];
     const spec = {
       podSelector: { matchLabels: labels },
       policyTypes: ["Ingress", "Egress"],
