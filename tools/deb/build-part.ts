@@ -4,6 +4,7 @@
  *     node tools/deb/build-part.ts PART
  */
 import { environment } from "../jupyter/server-tree.ts";
+import { HAS_TRAEFIK, traefikComponents, traefikProgram } from "../traefik/program.ts";
 import { addonsProgram } from "./addons.ts";
 import { helm } from "./helm.ts";
 import { coredns, nodeRuntime, nodeWireguard, nvidiaToolkit, wireguardGo } from "./parts.ts";
@@ -15,6 +16,7 @@ const PARTS: Readonly<Record<string, () => Promise<string>>> = {
   jupyter: environment,
   node: () => nodeRuntime().then(nodeWireguard),
   "nvidia-toolkit": nvidiaToolkit,
+  traefik: async () => (HAS_TRAEFIK ? traefikComponents().then(traefikProgram) : ""),
   "wireguard-go": wireguardGo,
 };
 

@@ -19,6 +19,7 @@ import { K3S_VERSION, k3sProgram, k3sSourceFrom } from "../k3s/program.ts";
 import { LicenseError } from "../licenses/error.ts";
 import { stageNotices } from "../licenses/notices.ts";
 import { scanKey } from "../licenses/scan.ts";
+import { traefikKey } from "../traefik/program.ts";
 import { bundle, POD_PROGRAMS } from "./bundle.ts";
 import { stageFuseAcl } from "./compile.ts";
 import { addonsImageKey } from "./addons.ts";
@@ -140,6 +141,7 @@ async function programsKey(name: PackageName, bundled: Bundled, minor: Minor): P
     await operatorsImageKey(bundled.pod),
     await addonsImageKey(),
     basename(await nvidiaToolkit()),
+    await traefikKey(),
     await chartKey(),
   );
 }

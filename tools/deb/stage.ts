@@ -2,6 +2,7 @@ import { chmod, copyFile, cp, mkdir, readdir, readFile, symlink, writeFile } fro
 import { basename, dirname, join } from "node:path";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
 import { K3S_VERSION } from "../k3s/program.ts";
+import { HAS_TRAEFIK, TRAEFIK_FILE, traefikProgram } from "../traefik/program.ts";
 import { buildAddonsImage } from "./addons.ts";
 import { REPOSITORY } from "./args.ts";
 import { HOST_PROGRAMS } from "./bundle.ts";
@@ -44,6 +45,7 @@ export async function stageClusterOs(root: string, bundled: Bundled, version: st
   const toolkit = await parts.nvidiaToolkit();
   for (const name of await readdir(toolkit))
     await install(join(toolkit, name), join(root, LIB, "bin", name), 0o755);
+  if (HAS_TRAEFIK) await install(await traefikProgram(), join(root, TRAEFIK_FILE), 0o755);
   await compileReservePorts(join(root, LIB, "bin/reserve-ports"));
   await install(await parts.nodeWireguard(), join(root, LIB, "native/netlink.node"), 0o644);
   await install(join(REPOSITORY, "infra/deb/cluster-os/cluster-os"), join(root, "usr/bin/cluster-os"), 0o755);

@@ -32,11 +32,12 @@ plan wireguard-go addons wireguard-go "${part[@]}" wireguard-go
 if [ "$(id -u)" = 0 ]; then plan root-tree "" "the nodes' Debian tree" tools/root-tree/build.sh; fi
 if [ ! -x "$(tools/kube/build.sh --path)" ]; then plan go-modules "" "the cache of Go modules" download_modules; fi
 if [ "$(id -u)" = 0 ] && has_package cluster-os-jupyter; then plan jupyter "" "Jupyter's Python environment" "${part[@]}" jupyter; fi
+plan traefik "" "Traefik and its licenses" "${part[@]}" traefik
 plan node "" "the Node.js runtime and its addon" "${part[@]}" node
 
 for package in $packages; do
   case $package in
-    cluster-os) after="root-tree node nvidia-toolkit wireguard-go" ;;
+    cluster-os) after="root-tree node nvidia-toolkit traefik wireguard-go" ;;
     cluster-os-kubernetes | cluster-os-k3s) after="root-tree coredns" ;;
     cluster-os-jupyter) after="jupyter node helm" ;;
     *) after= ;;

@@ -61,8 +61,8 @@ describe("building the packages", function () {
     step("kube", "until grep -q Kubernetes progress; do sleep 0.1; done");
     await checkout.run("tools/deps/build.sh 2>progress");
     const progress = lines("progress").join("\n");
-    expect(progress).to.match(/^\[\d+\/13\] \d+:\d\d Building Kubernetes$/m);
-    expect(progress).to.match(/^\[\d+\/13\] \d+:\d\d Built Kubernetes in \d+ s$/m);
+    expect(progress).to.match(/^\[\d+\/14\] \d+:\d\d Building Kubernetes$/m);
+    expect(progress).to.match(/^\[\d+\/14\] \d+:\d\d Built Kubernetes in \d+ s$/m);
   });
 
   for (const [failing, other] of [

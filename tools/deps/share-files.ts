@@ -25,7 +25,7 @@ const SOURCES = [`lab-root/${HASH}`, "root-tree/base-*"];
 
 /** The entries whose files are replaced, and which equal files they accept. A link also has the time of its source. */
 const TARGETS: Readonly<Record<string, (source: File, file: File) => boolean>> = {
-  [`{addons,addons-image,coredns,helm,images,kube,node,nvidia-toolkit,operators-image,jupyter/layers/*}/${HASH}`]:
+  [`{addons,addons-image,coredns,helm,images,kube,node,nvidia-toolkit,operators-image,traefik,jupyter/layers/*}/${HASH}`]:
     () => true,
   "{environments/libraries/*,root-tree/packages}-*": () => true,
   // These times go into the package.

@@ -25,8 +25,14 @@ export async function modulesOf(program: string): Promise<Component[]> {
   return goComponents(stdout);
 }
 
-export async function withGoTexts(components: readonly Component[]): Promise<Licensed[]> {
-  const modules = await downloadModules(components.filter(({ name }) => name !== "stdlib"));
+export async function withGoTexts(
+  components: readonly Component[],
+  moduleCache?: string,
+): Promise<Licensed[]> {
+  const modules = await downloadModules(
+    components.filter(({ name }) => name !== "stdlib"),
+    moduleCache,
+  );
   const licensed: Licensed[] = [];
   for (const component of components) {
     const directory = modules.get(component)?.Dir;
@@ -41,13 +47,21 @@ export async function withGoTexts(components: readonly Component[]): Promise<Lic
 }
 
 /** Downloads the modules that are not in the module cache, which can be empty although the program is in our own cache. */
-export async function downloadModules(components: readonly Component[]): Promise<Map<Component, GoModule>> {
+export async function downloadModules(
+  components: readonly Component[],
+  moduleCache?: string,
+): Promise<Map<Component, GoModule>> {
   if (components.length === 0) return new Map();
   const idOf = ({ name, version }: Component): string => `${name}@${version}`;
   const { stdout, stderr } = await execa("go", ["mod", "download", "-json", ...components.map(idOf)], {
     cwd: tmpdir(),
     // The checksums come from the program, as they came from go.sum when it was built.
-    env: { GOSUMDB: "off", GOTOOLCHAIN: "local", GOWORK: "off" },
+    env: {
+      GOSUMDB: "off",
+      GOTOOLCHAIN: "local",
+      GOWORK: "off",
+      ...(moduleCache !== undefined && { GOMODCACHE: moduleCache, GOFLAGS: "-modcacherw" }),
+    },
     reject: false,
   });
   const results = JSON.parse(`[${stdout.replaceAll("}\n{", "},{")}]`) as (GoModule & { Error?: string })[];

@@ -6,6 +6,7 @@ import { execa } from "execa";
 import { cacheOf, REPOSITORY } from "../deb/args.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 import { commonLicensesOf } from "../images/debian-records.ts";
+import { TRAEFIK_FILE, traefikComponents } from "../traefik/program.ts";
 import { bundledPackages, debianComponents, npmComponent, purlOf } from "./components.ts";
 import type { Component, Licensed, LockedPackages } from "./components.ts";
 import { LicenseError } from "./error.ts";
@@ -50,6 +51,7 @@ export async function scan(root: string, cache = cacheOf("licenses")): Promise<L
     else if (/images\/[^/]+\.tar$/.test(path)) found.push(...(await containerImage(file, cache)));
     else if (basename(path) === "node" && (await isElf(file))) found.push(await nodeRuntime(locked));
     else if (path === "usr/bin/k3s") found.push(await k3s(root), ...(await goProgram(file, cache)));
+    else if (path === TRAEFIK_FILE) found.push(...(await traefikComponents()));
     else if (!OWN_BINARIES.test(path) && (await isElf(file))) {
       const modules = await goProgram(file, cache);
       if (modules.length === 0 && !hasDebian)
