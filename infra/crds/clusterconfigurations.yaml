@@ -321,6 +321,94 @@ spec:
                     acceptStall:
                       description: Whether a scheduled update may reboot a node although shared storage stalls without it.
                       type: boolean
+                hosts:
+                  description: "[Packages, files and scripts](../guides/packages-and-files.md) for the nodes. One node applies a change first, and a failure stops the rollout."
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^[a-z0-9]([a-z0-9-]*[a-z0-9])?$")
+                            message: must have only lowercase letters, digits and hyphens, such as site-tools
+                        description: Identifies the entry in messages.
+                      nodeLabels:
+                        description: Selects the nodes that have all of these labels in the spec of their ClusterNode. Absent means all nodes.
+                        type: object
+                        additionalProperties:
+                          type: string
+                          maxLength: 63
+                        maxProperties: 16
+                        x-kubernetes-validations:
+                          - rule: self.all(name, name.matches(r"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$"))
+                            message: a label's name has up to 63 letters, digits and -_. with an optional domain prefix and slash
+                      files:
+                        description: Written first. When a file is no longer listed, its original returns.
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - path
+                        maxItems: 32
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            path:
+                              type: string
+                              maxLength: 200
+                              x-kubernetes-validations:
+                                - rule: self.matches(r"^[/](etc|opt|srv|usr[/]local|usr[/]share[/]keyrings)([/][.]?[\w+@-][\w+@.:=-]*)+$")
+                                  message: must be a file below /etc, /opt, /srv, /usr/local or /usr/share/keyrings, with letters, digits and _+@.:=- in its names
+                                - rule: '!self.matches(r"cluster[-_]os|^\/etc\/(ceph|chrony|cni|containerd|kubernetes|munge|rancher|slurm|ssh\/authorized_keys[.]d)(\/|$)|^\/etc\/(fstab|g?shadow|group|hostname|hosts|localtime|machine-id|nsswitch[.]conf|passwd|resolv[.]conf|timezone)$|^\/etc\/ssh\/ssh_host_|^\/opt\/(cni|containerd)(\/|$)")'
+                                  message: Cluster-OS manages this path; use another file, such as one in a .d directory
+                              description: Where the file is written. Missing directories are created.
+                            content:
+                              type: string
+                              maxLength: 65536
+                              description: The file's text.
+                            mode:
+                              description: The permissions, such as `0600` for a secret. The owner is root. Absent means `0644`.
+                              type: string
+                              minLength: 1
+                              maxLength: 4
+                              x-kubernetes-validations:
+                                - rule: self.matches(r"^0?[0-7]{3}$")
+                                  message: must be octal digits in quotes, such as "0600"
+                          required:
+                            - path
+                            - content
+                      packages:
+                        description: Debian packages, which are installed without the packages that they only recommend.
+                        maxItems: 256
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 100
+                          x-kubernetes-validations:
+                            - rule: self.matches(r"^[a-z0-9][a-z0-9+.-]*[a-z0-9+]$")
+                              message: must be the name of a Debian package, in lowercase and without a version, such as gnuplot-nox
+                            - rule: '!self.matches(r"^cluster-os(-|$)")'
+                              message: the packages of Cluster-OS come only from its releases
+                      script:
+                        description: Runs last, as root, and again only if its text changes. Without a `#!` line, `bash -e` runs it.
+                        type: string
+                        maxLength: 65536
+                      scriptTimeout:
+                        description: How long the script may run. Absent means `10m`.
+                        type: string
+                        minLength: 2
+                        maxLength: 24
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$") && duration(self) >= duration("1s") && duration(self) <= duration("7200s")
+                            message: must be a duration from 1s to 2h, such as 30m
+                    required:
+                      - name
                 loadBalancers:
                   description: Whether Services of type LoadBalancer get the nodes' LAN addresses and open their ports. New clusters start with `Enabled`. Absent means `Disabled`.
                   type: string

@@ -1512,7 +1512,7 @@ spec:
                   required:
                     - images
                 conditions:
-                  description: "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered, StorageMounted and EnvironmentsReady."
+                  description: "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, HostConfigured, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered, StorageMounted and EnvironmentsReady."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

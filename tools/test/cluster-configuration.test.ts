@@ -1,5 +1,5 @@
 import { CLUSTER_CONFIGURATION_DEFAULTS, clusterConfigurationObject, settingsOfFile } from "@cluster-os/api";
-import { INVALID_CONFIGURATIONS, OPEN_PORT_ENTRIES } from "@cluster-os/api/testing";
+import { HOST_ENTRIES, INVALID_CONFIGURATIONS, OPEN_PORT_ENTRIES } from "@cluster-os/api/testing";
 import { expect } from "chai";
 import type { ApiServer } from "./api-server.ts";
 import { asAgent, asServer, requireKubectlSuccess, startCluster } from "./cluster.ts";
@@ -45,6 +45,14 @@ describe("ClusterConfiguration on a real API server", function () {
         expect(stderr).to.contain("spec.openPorts[0]").and.contain("must be a port from 1 to 65535");
     });
   }
+
+  it("checks the entries of spec.hosts as zod does", async () => {
+    for (const [entry, reason] of HOST_ENTRIES) {
+      const spec = { hosts: [{ name: "a", ...entry }] };
+      const { isDone, stderr } = await dryRun({ ...clusterConfigurationObject(settingsOfFile({})), spec });
+      expect(isDone ? "accepted" : stderr, JSON.stringify(entry)).to.contain(reason ?? "accepted");
+    }
+  });
 
   it("rejects a second object with another name", async () => {
     const object = clusterConfigurationObject(settingsOfFile({}));

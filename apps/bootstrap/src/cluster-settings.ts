@@ -82,7 +82,7 @@ export class ClusterSettings {
     if (!parsed.success) return;
     for (const listener of this.#listeners) listener(parsed.data);
     if (isDeepStrictEqual(parsed.data, this.#known)) return;
-    logger.info("applied the ClusterConfiguration", { spec: parsed.data });
+    logger.info("applied the ClusterConfiguration", { spec: loggable(parsed.data) });
     this.#known = parsed.data;
     this.#changes.notify();
     await this.#save(parsed.data);
@@ -113,6 +113,11 @@ export class ClusterSettings {
       );
     }
   }
+}
+
+/** The files and scripts of `spec.hosts` may contain secrets, so only the names of its entries are logged. */
+export function loggable(spec: ClusterConfigurationSpec): object {
+  return { ...spec, ...(spec.hosts && { hosts: spec.hosts.map(({ name }) => name) }) };
 }
 
 /** Formats each issue like "spec.servers.maximum: write 1, 3 or 5". */

@@ -48,7 +48,17 @@ export async function createModules(context: ModuleContext): Promise<readonly Mo
   add(recoveryModule(context, { kubernetes, snapshots }));
   const departure = add(departureModule(context, { mesh, firewall, lan, controlPlane, kubernetes }));
   const status = add(
-    statusModule(context, { mesh, firewall, time, controlPlane, kubernetes, images, departure, monitoring }),
+    statusModule(context, {
+      mesh,
+      firewall,
+      time,
+      controlPlane,
+      kubernetes,
+      images,
+      departure,
+      monitoring,
+      upgrade,
+    }),
   );
   add(peerApiModule(context, { mesh, status, modules }));
   return modules;

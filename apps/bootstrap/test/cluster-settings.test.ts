@@ -59,6 +59,19 @@ describe("the cluster-wide settings", () => {
     ]);
   });
 
+  it("are logged without the files and scripts of spec.hosts", async () => {
+    let log = "";
+    const logger = {
+      ...silentLogger,
+      info: (_: string, fields?: object) => void (log += JSON.stringify(fields)),
+    };
+    const settings = await ClusterSettings.open({ path, seed: settingsOfFile({}), logger });
+    await settings.follow({
+      hosts: [{ name: "site", script: "hunter2", files: [{ path: "/etc/a", content: "hunter2" }] }],
+    });
+    expect(log).to.contain("site").and.not.contain("hunter2");
+  });
+
   it("come from the node's config file only until the object has been read once", async () => {
     const settings = await open({ maxServers: 1 });
     expect(settings.current.servers.maximum).to.equal(1);

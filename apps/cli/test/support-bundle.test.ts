@@ -45,6 +45,13 @@ describe("support bundle: redaction", () => {
     expect(redactText(line)).to.equal(line);
   });
 
+  it("removes the files and scripts of spec.hosts", () => {
+    const hosts = [{ script: "hunter2", files: [{ path: "/etc/a", content: "hunter2" }] }];
+    expect(redactJson(JSON.stringify({ hosts })))
+      .to.contain("/etc/a")
+      .and.not.contain("hunter2");
+  });
+
   it("keeps JSON valid, and omits Helm values", () => {
     const text = JSON.stringify({
       values: { a: "b" },

@@ -1,7 +1,7 @@
 import type { ClusterNodeObject, SoftwareEnvironmentObject } from "@cluster-os/api";
 import type { Node } from "@cluster-os/kube";
 
-const CONDITIONS: readonly string[] = ["Ready", "StorageMounted"];
+const CONDITIONS: readonly string[] = ["Ready", "StorageMounted", "HostConfigured"];
 
 /** Trims a ClusterNode to the fields that this operator reads. Mesh, disk and link status, which are most of it, are dropped. */
 export function trimClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {

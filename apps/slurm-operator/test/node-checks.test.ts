@@ -1,7 +1,9 @@
+import { clusterNodeObject } from "@cluster-os/api";
 import { expect } from "chai";
 import { desiredDrains } from "../src/plan/drains.ts";
-import type { NodeInfo } from "../src/plan/node-info.ts";
+import { nodeInfoOf, type NodeInfo } from "../src/plan/node-info.ts";
 import { planMpiNetwork } from "../src/plan/mpi-network.ts";
+import { trimClusterNode } from "../src/trim.ts";
 import { nodeInfo } from "./fixtures.ts";
 
 const on = (name: string, addresses: readonly string[], change: Partial<NodeInfo> = {}) =>
@@ -39,6 +41,21 @@ describe("drains for health", () => {
 
   it("give the node's problem as the reason", () => {
     expect(reasons(nodeInfo("n-a", { healthProblem: "full" }))).to.deep.equal(["cluster-os: full"]);
+  });
+
+  it("include a node that catches up with spec.hosts, but none that applies a change or has failed to", () => {
+    const drains = ["CatchingUp", "Applying", "Pending", "Failed"].map((reason) => {
+      const condition = {
+        type: "HostConfigured",
+        status: "False",
+        reason,
+        message: "",
+        lastTransitionTime: "",
+      } as const;
+      const node = trimClusterNode({ ...clusterNodeObject("n-a"), status: { conditions: [condition] } });
+      return reasons(nodeInfoOf(node, false)).length;
+    });
+    expect(drains).to.deep.equal([1, 0, 0, 0]);
   });
 
   it("include an unresponsive node, unless all nodes are unresponsive", () => {

@@ -674,6 +674,14 @@ export {
   ReleaseRequest,
 } from "./release-upgrade.ts";
 export {
+  DebianPackageName,
+  HOST_CONFIGURED_CONDITION,
+  HostEntry,
+  HostFilePath,
+  HostsReport,
+  type HostFile,
+} from "./hosts.ts";
+export {
   Condition,
   ConditionStatus,
   describeUnknown,

@@ -20,6 +20,7 @@ import {
   UpgradeReport,
   UpgradeRequest,
 } from "./local-operations.ts";
+import { HOSTS_ROUTES } from "./hosts.ts";
 import { RELEASE_ROUTES } from "./release-upgrade.ts";
 import { NodeStatus } from "./node-status.ts";
 import { GossipKeyReport } from "./gossip-keys.ts";
@@ -165,6 +166,7 @@ export const LOCAL_API = {
     timeoutMs: 360_000,
   },
   ...RELEASE_ROUTES,
+  ...HOSTS_ROUTES,
   ...SHUTDOWN_ROUTES,
   revoke: {
     method: "POST",

@@ -10,7 +10,7 @@ import {
 } from "@cluster-os/api";
 import { ClusterConfigFile, fieldMeta, parseConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
-import { INVALID_CONFIGURATIONS, OPEN_PORT_ENTRIES } from "./invalid-configurations.ts";
+import { HOST_ENTRIES, INVALID_CONFIGURATIONS, OPEN_PORT_ENTRIES } from "./invalid-configurations.ts";
 
 describe("ClusterConfiguration", () => {
   it("has a structural schema", () => {
@@ -25,6 +25,15 @@ describe("ClusterConfiguration", () => {
       expect(issue?.message, JSON.stringify(error?.issues)).to.contain(reason);
     });
   }
+});
+
+describe("spec.hosts", () => {
+  it("accepts only safe paths and package names", () => {
+    for (const [entry, reason] of HOST_ENTRIES) {
+      const { error } = ClusterConfigurationSpecSchema.safeParse({ hosts: [{ name: "a", ...entry }] });
+      expect(error?.issues[0]?.message ?? "accepted", JSON.stringify(entry)).to.contain(reason ?? "accepted");
+    }
+  });
 });
 
 describe("spec.openPorts", () => {

@@ -54,6 +54,44 @@ export const INVALID_CONFIGURATIONS: readonly InvalidSpec[] = [
   },
 ];
 
+const file = (path: string, mode?: string) => ({ files: [{ path, content: "", mode }] });
+
+/** Fields of an entry of `hosts`, and why they are rejected. */
+export const HOST_ENTRIES: readonly (readonly [object, string | undefined])[] = [
+  [
+    {
+      packages: ["g++", "libstdc++6", "python3.13-dev"],
+      nodeLabels: { "a.org/room": "2" },
+      scriptTimeout: "2h",
+    },
+    undefined,
+  ],
+  ...["/etc/profile.d/site.sh", "/etc/skel/.vimrc", "/etc/hosts.allow", "/usr/local/bin/a"].map(
+    (path) => [file(path, "755"), undefined] as const,
+  ),
+  ...[
+    "etc/a",
+    "/etc",
+    "/etc/a/",
+    "/etc//a",
+    "/etc/../home/a",
+    "/etc/./a",
+    "/etc/a\n",
+    "/etc/*",
+    "/home/a",
+    "/usr/bin/a",
+  ].map((path) => [file(path), "must be a file below"] as const),
+  ...["/etc/passwd", "/etc/slurm/slurm.conf", "/etc/sudoers.d/cluster-os", "/opt/cni/bin/a"].map(
+    (path) => [file(path), "Cluster-OS manages this path"] as const,
+  ),
+  [file("/etc/a", "4755"), "octal digits"],
+  ...["-y", "vim-", "Vim", "vim=1", "a b", "vim*"].map(
+    (name) => [{ packages: [name] }, "name of a Debian package"] as const,
+  ),
+  [{ packages: ["cluster-os-k3s"] }, "only from its releases"],
+  [{ scriptTimeout: "3h" }, "from 1s to 2h"],
+];
+
 /** Entries of `openPorts`, and whether each is valid. */
 export const OPEN_PORT_ENTRIES: readonly (readonly [string, boolean])[] = [
   ["30080/tcp", true],

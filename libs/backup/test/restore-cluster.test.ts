@@ -106,7 +106,11 @@ describe("restoring a cluster, with real API servers and restic", function () {
       digest: digest(digit),
       sizeBytes: 1,
     }));
-    const client = await fill(old, [...objects, configuration({ importedImages, servers: { maximum: 3 } })]);
+    const hosts = [{ name: "site", packages: ["bc"], script: "true" }];
+    const client = await fill(old, [
+      ...objects,
+      configuration({ hosts, importedImages, servers: { maximum: 3 } }),
+    ]);
     const metadata = { name: "database", namespace: "user-ada" };
     const type = { apiVersion: "example.org/v1", kind: "Node" };
     await kubectl(old, "wait crd/nodes.example.org --for=condition=Established");
@@ -248,6 +252,9 @@ describe("restoring a cluster, with real API servers and restic", function () {
     expect(
       await get("clusterconfiguration cluster", "{.spec.servers.maximum},{.spec.importedImages[0].name}"),
     ).to.equal("5,example.org/a:1");
+    expect(
+      await get("clusterconfiguration cluster", "{.spec.hosts[0].packages[0]},{.spec.hosts[0].script}"),
+    ).to.equal("bc,true");
     expect(await site.shell("find staging -type f -mmin -60 | wc -l")).to.equal("2");
   });
 

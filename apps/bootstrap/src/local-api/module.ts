@@ -16,6 +16,7 @@ import type { MonitoringModule } from "../monitoring/module.ts";
 import { NODE_REPORT_TOPIC, nodeReportHandler } from "../monitoring/nodes/report.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
 import type { TimeModule } from "../time/module.ts";
+import type { UpgradeModule } from "../upgrades/module.ts";
 import { warningOf } from "../shutdown/plan.ts";
 import { renderMetrics } from "./metrics.ts";
 import { autopilotStatus, clusterStatus, memberList, nodeReport } from "./reports.ts";
@@ -31,6 +32,7 @@ interface Dependencies {
   readonly images: ImagesModule;
   readonly departure: DepartureModule;
   readonly monitoring: MonitoringModule;
+  readonly upgrade: UpgradeModule;
 }
 
 export interface StatusModule extends Module {
@@ -104,6 +106,7 @@ async function nodeStatus(context: ModuleContext, modules: Dependencies): Promis
     settingsProblem: context.clusterSettings.problem,
     pathProblem: mesh.pathProblem(),
     imageProblems: images.problems,
+    hostProblems: await modules.upgrade.configurator.problems(),
     joinProblems: kubernetes.joinProblems,
     bootProblems: await readBootProblems(),
     undoneNetwork: undoneNetwork?.toString("utf8").trim(),

@@ -196,6 +196,7 @@ export interface NodeReportInput {
   readonly undoneNetwork?: string | undefined;
   readonly addressPlanProblems: readonly Problem[];
   readonly imageProblems?: readonly Problem[];
+  readonly hostProblems?: readonly Problem[];
   readonly joinProblems?: readonly Problem[];
   readonly bootProblems?: readonly Problem[];
   /** The timeout scale. */
@@ -293,6 +294,7 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
       ...(input.stateError === undefined ? [] : [stateProblem(input.stateError)]),
       ...(input.settingsProblem === undefined ? [] : [settingsProblem(input.settingsProblem)]),
       ...(input.imageProblems ?? []),
+      ...(input.hostProblems ?? []),
       ...(input.joinProblems ?? []),
       ...(input.kubernetes?.isEtcdFull ? [ETCD_PROBLEM] : []),
       ...(input.pathProblem === undefined ? [] : [{ kind: "path-too-narrow", message: input.pathProblem }]),

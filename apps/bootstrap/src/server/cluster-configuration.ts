@@ -9,7 +9,7 @@ import {
 } from "@cluster-os/api";
 import { applyIfNeeded, isSeen, when, writeCondition, type KubeClient } from "@cluster-os/kube";
 import type { Logger } from "@cluster-os/std";
-import type { ClusterSettings } from "../cluster-settings.ts";
+import { loggable, type ClusterSettings } from "../cluster-settings.ts";
 import type { AutopilotView } from "./autopilot/autopilot.ts";
 import { CLUSTER_CONFIGURATIONS, createOnce, FIELD_MANAGER } from "./kube.ts";
 import { describeMergeStatus } from "./merge/events.ts";
@@ -61,7 +61,7 @@ export class ConfigurationObject {
       // A new cluster has no installer of 0.2.0 to adopt.
       if (settings.isNew) await createOnce(kube, initialNetbootDigests());
       const isNew = await createOnce(kube, clusterConfigurationObject(settings.initial));
-      if (isNew) logger.info("created the ClusterConfiguration", { spec: settings.initial });
+      if (isNew) logger.info("created the ClusterConfiguration", { spec: loggable(settings.initial) });
       return;
     }
     const conditions = {

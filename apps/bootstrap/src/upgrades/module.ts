@@ -6,6 +6,8 @@ import type { PeerHandler } from "../peer-api/protocol.ts";
 import type { ControlPlane } from "../server/control-plane.ts";
 import type { SnapshotManager } from "../snapshots/manager.ts";
 import { UpgradeCluster } from "./cluster.ts";
+import { HostConfigurator } from "./hosts/configurator.ts";
+import { HostsManager } from "./hosts/manager.ts";
 import type { JoinVersion } from "./kubernetes/join-version.ts";
 import { KubernetesManager } from "./kubernetes/manager.ts";
 import type { KubernetesNodeUpgrade } from "./kubernetes/node-upgrade.ts";
@@ -15,7 +17,7 @@ import { UpdateAge } from "./release/update-age.ts";
 
 const LEADER_MS = 5_000;
 
-/** Upgrades Kubernetes, Cluster-OS and Debian on this node. On the leader, it also runs their rollouts. */
+/** Upgrades Kubernetes, Cluster-OS and Debian on this node, and applies `spec.hosts`. On the leader, it also runs their rollouts. */
 export class UpgradeModule implements Module {
   readonly loops: readonly LoopSpec[];
   readonly peerHandlers: Readonly<Record<string, PeerHandler>>;
@@ -24,6 +26,7 @@ export class UpgradeModule implements Module {
   readonly node: KubernetesNodeUpgrade;
   /** Installs the cluster's Kubernetes version before this node joins. */
   readonly join: JoinVersion;
+  readonly configurator: HostConfigurator;
 
   constructor(
     context: ModuleContext,
@@ -33,18 +36,24 @@ export class UpgradeModule implements Module {
     const cluster = new UpgradeCluster({ ...context, logger }, controlPlane);
     const installer = releaseInstaller(context.timeouts);
     const kubernetes = new KubernetesManager(cluster, snapshots);
-    const release = new ReleaseManager(cluster, installer);
+    const release = new ReleaseManager(cluster, installer, () => this.configurator.isWorking);
+    const isUpgrading = (): boolean => release.node.isActive || kubernetes.node.isPending;
+    const onApplied = (): void => release.node.forgetFailedUpdate();
+    this.configurator = new HostConfigurator({ ...context, installer, isUpgrading, onApplied });
+    const hosts = new HostsManager(cluster, this.configurator);
     const age = new UpdateAge(cluster, installer);
     const leads = (): boolean => controlPlane.leads && !!controlPlane.kube;
     const round = async (signal: AbortSignal): Promise<number> => {
       await age.publish(leads() && release.isUpdateUnfinished);
       if (!leads()) return RESYNC_MS;
       await kubernetes.lead(signal);
-      return (await release.lead()) ?? context.timeouts.ms(LEADER_MS);
+      const busyMs = await release.lead();
+      await hosts.lead();
+      return busyMs ?? context.timeouts.ms(LEADER_MS);
     };
     this.node = kubernetes.node;
     this.join = kubernetes.join;
-    this.peerHandlers = { ...release.handlers, ...kubernetes.handlers, ...age.handlers };
+    this.peerHandlers = { ...release.handlers, ...kubernetes.handlers, ...age.handlers, ...hosts.handlers };
     this.loops = [{ name: "upgrade", triggers: [distinct(controlPlane.changed, leads)], round }];
     this.routes = {
       upgrade: () => kubernetes.report(),
@@ -54,6 +63,9 @@ export class UpgradeModule implements Module {
       cancelRelease: () => release.cancel(),
       updateDebian: (request) => release.requestUpdate(request),
       debianAge: () => age.report(),
+      hosts: () => hosts.report(),
+      retryHosts: () => hosts.retry(),
+      checkPackages: ({ packages }) => hosts.check(packages),
     };
   }
 }

@@ -15,6 +15,7 @@ import { readStuckPods } from "./status/pods.ts";
 import { collectFindings, doubtOf, type NamedObservation } from "./status/problems.ts";
 import { describeStorage } from "./status/storage.ts";
 import { renderStatus } from "./status/views.ts";
+import { describeHosts } from "./package.ts";
 import { describeRelease } from "./upgrade-release.ts";
 
 export const status: Command = command({
@@ -44,6 +45,7 @@ export const status: Command = command({
     context.stdout.write(renderStatus(seen, cluster, { nowMs, findings }));
     const sections: readonly ((now: number) => Promise<string>)[] = [
       (now) => describeRelease(host, now),
+      () => describeHosts(host),
       (now) => describeStorage(site.hosts, seen, { cluster, nowMs: now }),
       () => describeEnvironments(host, cluster),
       (now) => describeJupyter(host, now, doubtOf(cluster, "hub")),

@@ -32,6 +32,7 @@ const CLUSTER_COMMANDS: CommandTable = {
     user: async () => (await import("./user.ts")).user,
     group: async () => (await import("./group.ts")).group,
     env: async () => (await import("./env.ts")).env,
+    package: async () => (await import("./package.ts")).packageCommand,
   },
   "Maintain the cluster": {
     describe: async () => (await import("./describe.ts")).describe,

@@ -18,7 +18,7 @@ export function desiredDrains(
       whyDrained(node, behind) ??
       whyUnhealthy(node, isAnyReporting) ??
       whyWithoutHomes(node, isOutage) ??
-      node.environmentProblem;
+      (node.isCatchingUp ? "installing the packages and files of spec.hosts" : node.environmentProblem);
     return why === undefined ? [] : [{ node: node.name, reason: `${SLURM_REASON_OWNER} ${why}` }];
   });
 }

@@ -31,6 +31,8 @@ export interface NodeInfo {
   readonly storageProblem?: "MountFailed" | "Unavailable" | "Copying" | undefined;
   /** Whether it has shared storage installed and enabled. */
   readonly hasStorage?: boolean;
+  /** It is new or has returned, and has not tried to apply `spec.hosts` yet. */
+  readonly isCatchingUp?: boolean;
   /** Which software environment it lacks, as a drain reason. */
   readonly environmentProblem?: string | undefined;
   /** Its reported SLURM status. */
@@ -60,6 +62,9 @@ export function nodeInfoOf(
     excludesWorkerRole: !wantsRole(node, "slurm-worker"),
     excludesControllerRole: !wantsRole(node, "slurm-controller"),
     ...storageOf(node),
+    ...(findCondition(status?.conditions, "HostConfigured")?.reason === "CatchingUp" && {
+      isCatchingUp: true,
+    }),
     slurm: status?.slurm,
   };
 }

@@ -4,6 +4,7 @@ import { AlertSettings } from "../alerts.ts";
 import { BackupSettings } from "../backup/settings.ts";
 import { DebianUpdateSettings } from "../debian-updates.ts";
 import { EnvironmentSettings, ProxySettings } from "../environments/settings.ts";
+import { HostEntries } from "../hosts.ts";
 import { ImportedImages, RegistrySettings } from "../images/index.ts";
 import { ApiAccess } from "../users/api-access.ts";
 import { Condition } from "../resources/condition.ts";
@@ -131,6 +132,7 @@ export const ClusterConfigurationSpecSchema = z.object({
     "The daily backup. Its credentials are in the Secret `cluster-os-backup` of the namespace `kube-system`. `cluster-os backup setup` writes both.",
   ),
   debianUpdates: DebianUpdateSettings.optional().describe("When and from where nodes get Debian's updates."),
+  hosts: HostEntries,
   loadBalancers: z
     .enum(["Enabled", "Disabled"])
     .optional()

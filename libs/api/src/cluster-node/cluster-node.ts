@@ -185,7 +185,7 @@ const Status = z
       Condition,
       ["type"],
       32,
-      "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered, StorageMounted and EnvironmentsReady.",
+      "Conditions: Ready, SpecApplied, Member, IdentityVerified, RootKeysExposed, HostConfigured, MeshConnected, KubernetesReady, ClockSynchronized, SlurmRegistered, StorageMounted and EnvironmentsReady.",
     ),
     observedGeneration: z
       .int()
@@ -215,6 +215,7 @@ export const CLUSTER_NODE_CONDITIONS = [
   "Member",
   "IdentityVerified",
   "RootKeysExposed",
+  "HostConfigured",
   "MeshConnected",
   "KubernetesReady",
   "ClockSynchronized",

@@ -37,6 +37,11 @@ export const CLUSTER_NODE_PAGE: ResourcePage = {
           "a server was revoked, and the keys it had are still in use ([guide](../guides/revoking-nodes.md)); on servers only, and absent otherwise",
         ],
         [
+          "HostConfigured",
+          "servers' bootstrap",
+          "the node has applied its [packages, files and scripts](../guides/packages-and-files.md). Otherwise the reason is Pending, Applying, CatchingUp or Failed. Absent if no entry selects the node",
+        ],
+        [
           "MeshConnected",
           "node-agent",
           "at least half of the live peers had a handshake within three minutes; a missing interface is reported after two " +

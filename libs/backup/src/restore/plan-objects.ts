@@ -159,6 +159,7 @@ function configurationSpec(
   return {
     ...merged(saved, live, ["apiAccess", "backup", "servers"]),
     ...joined("openPorts", live.openPorts, saved.openPorts),
+    ...joined("hosts", live.hosts, saved.hosts),
     ...joined("importedImages", live.importedImages, saved.importedImages),
   };
 }

@@ -13,7 +13,7 @@ import type {
   ReleaseInstaller,
 } from "./installer.ts";
 import { readManifest, readPackage } from "./packages/bundle.ts";
-import { download, DOWNLOADS, downloadedFile } from "./packages/download.ts";
+import { download, downloadedFile } from "./packages/download.ts";
 import { workingGpus } from "./packages/drivers.ts";
 import { examine } from "./packages/examine.ts";
 import { queryPackage, runIn } from "../dpkg.ts";
@@ -154,11 +154,11 @@ async function stage(
   const { check, packages, replaced, aptArguments, gpus } = await examine(root, DIRECTORY, offer, debian);
   for (const one of packages) {
     if (typeof source === "string") await readPackage(source, one, join(directory, "apt"));
-    else await copyFile(join(root, downloadedFile(one)), join(directory, "apt", `${one.name}.deb`));
+    else await copyFile(join(root, downloadedFile(source, one)), join(directory, "apt", `${one.name}.deb`));
   }
-  if (typeof source !== "string") await rm(join(root, DOWNLOADS), { recursive: true, force: true });
+  if (typeof source !== "string") await rm(join(root, source.directory), { recursive: true, force: true });
   const debianPackages = replaced.filter((one) => !isOwn(one));
-  const isUpdate = typeof source !== "string" || (debian && debianPackages.length > 0);
+  const isUpdate = debian && (typeof source !== "string" || debianPackages.length > 0);
   // A rollback of base-files would otherwise look like an update.
   if (debianPackages.some(({ name }) => name === "base-files"))
     await recordUpdate(root, await updatedAt(root));

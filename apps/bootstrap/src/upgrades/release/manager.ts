@@ -66,6 +66,7 @@ export class ReleaseManager {
   readonly handlers: Readonly<Record<string, PeerHandler>>;
   /** Whether the leader last saw a Debian update that runs or has stopped. */
   isUpdateUnfinished = false;
+  readonly node: NodeUpgrade;
   readonly #cluster: UpgradeCluster;
   readonly #installer: ReleaseInstaller;
   readonly #directory: string;
@@ -74,15 +75,24 @@ export class ReleaseManager {
   #idleUntil = -Infinity;
   #isStarting = false;
 
-  constructor(cluster: UpgradeCluster, installer: ReleaseInstaller) {
+  constructor(
+    cluster: UpgradeCluster,
+    installer: ReleaseInstaller,
+    isConfiguring: () => boolean = () => false,
+  ) {
     const { self, view, peers, settings, timeouts, clock } = cluster.context;
     this.#cluster = cluster;
     this.#installer = installer;
     this.#directory = join(settings.packagesDirectory, "../releases");
     const signal = (): AbortSignal => timeouts.signal(30_000);
     this.#bundles = new PackageStore({ directory: this.#directory, peers, kind: BUNDLES, signal });
-    const node = new NodeUpgrade({ installer, clock, fetch: (bundle, names) => this.#fetch(bundle, names) });
-    const follow = (order: ReleaseOrder): Promise<NodeProgress> => node.order(order);
+    this.node = new NodeUpgrade({
+      installer,
+      clock,
+      isConfiguring,
+      fetch: (bundle, names) => this.#fetch(bundle, names),
+    });
+    const follow = (order: ReleaseOrder): Promise<NodeProgress> => this.node.order(order);
     this.#driver = new RolloutDriver(RELEASE, {
       ...cluster.context,
       cluster,
@@ -234,10 +244,20 @@ export class ReleaseManager {
   ): Promise<void> {
     const what = isUpdate(release) ? "looking for updates" : "distributing the bundle";
     const from = nodeName(this.#cluster.context.self);
+    const scope = isUpdate(release) && !release.apt.driver && !options.only && { includesLateNodes: true };
     requireIdle(await this.#read());
     await this.#stored(release).change((before) => {
       requireIdle([before]);
-      return { format: ROLLOUT_FORMAT, release, from, ...options, upgraded: [], state: "upgrading", what };
+      return {
+        format: ROLLOUT_FORMAT,
+        release,
+        from,
+        ...options,
+        ...scope,
+        upgraded: [],
+        state: "upgrading",
+        what,
+      };
     });
   }
 

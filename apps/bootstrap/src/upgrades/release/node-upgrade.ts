@@ -6,12 +6,16 @@ import { isUpdate, type Bundle, type NodeProgress, type ReleaseOrder } from "./p
 
 /** A failed preparation is repeated after this time, for a node that joined late and keeps getting the order. */
 const RETRY_MS = 3_600_000;
+/** The leader repeats the order to install more often than this, until it has the result. */
+const ORDER_MS = 30_000;
 
 export interface NodeUpgradeOptions {
   readonly installer: ReleaseInstaller;
   /** Resolves to the path of the bundle on this node. */
   readonly fetch: (release: Bundle, holders: readonly string[]) => Promise<string>;
   readonly clock: Clock;
+  /** Whether `spec.hosts` is being applied, which uses the same installer. */
+  readonly isConfiguring?: () => boolean;
 }
 
 interface Task {
@@ -27,18 +31,32 @@ export class NodeUpgrade {
   /** The latest task of each kind. A finished bundle's orders can arrive between those of an update. */
   readonly #tasks = new Map<string, Task>();
   readonly #sources = new Map<string, PackageSource>();
+  #orderedAt = -Infinity;
 
   constructor(options: NodeUpgradeOptions) {
     this.#options = options;
     this.#startedAt = Math.round(options.clock.wallTime());
   }
 
+  /** Whether this node prepares or installs an upgrade. Waiting for its turn or for its jobs does not count. */
+  get isActive(): boolean {
+    const isWorking = [...this.#tasks.values()].some(({ progress }) => progress.state === "working");
+    return isWorking || this.#options.clock.now() - this.#orderedAt < ORDER_MS;
+  }
+
+  /** Lets the next order repeat a failed preparation of updates, because the apt sources or keys may have changed. */
+  forgetFailedUpdate(): void {
+    if (this.#tasks.get("updates")?.progress.state === "failed") this.#tasks.delete("updates");
+  }
+
   async order(order: ReleaseOrder): Promise<NodeProgress> {
     const { installer, clock } = this.#options;
     const { id } = order.release;
+    if (order.action !== "prepare") this.#orderedAt = clock.now();
     const before = [...this.#tasks.values()];
     const attempt = await installer.attempt();
     if (attempt?.id === id) return this.#follow(attempt, order);
+    if (this.#options.isConfiguring?.()) return { state: "working", what: "applying spec.hosts" };
     if (attempt && !["confirmed", "failed"].includes(attempt.phase))
       return { state: "working", what: "waiting for an earlier installation to roll back" };
     const task = this.#tasks.get(kindOf(order));

@@ -73,11 +73,15 @@ export function isRunning(rollout: Pick<RolloutState, "state"> | undefined): boo
   return rollout?.state === "upgrading" || rollout?.state === "waiting";
 }
 
-/** A finished rollout stays as it is, unless it is a bundle that some node would still get. */
+export function servesLateNodes({ release, includesLateNodes }: RolloutState): boolean {
+  return !isUpdate(release) || includesLateNodes === true;
+}
+
+/** A finished rollout stays as it is, unless some node would still get it. */
 export function cancelled(rollout: RolloutState, nodes: readonly ReleaseNode[]): RolloutState {
-  const { state, release, upgraded } = rollout;
+  const { state, upgraded } = rollout;
   const isOver =
-    state === "done" && (isUpdate(release) || nodes.every(({ name }) => upgraded.includes(name)));
+    state === "done" && (!servesLateNodes(rollout) || nodes.every(({ name }) => upgraded.includes(name)));
   return isOver ? rollout : { ...rollout, state: "none", what: "the upgrade was cancelled" };
 }
 
@@ -94,8 +98,8 @@ export function reasonToReject(rollouts: readonly (RolloutState | undefined)[]):
 }
 
 /**
- * The rollout that the leader advances, so that only one node is ever out. A finished bundle still serves the `online` nodes that
- * it has not upgraded. A finished update does not, because the administrator does not expect its reboot.
+ * The rollout that the leader advances, so that only one node is ever out. A finished one still serves the `online` nodes that it has
+ * not upgraded, and the bundle does so first.
  */
 export function rolloutToAdvance(
   bundle: RolloutState | undefined,
@@ -103,9 +107,12 @@ export function rolloutToAdvance(
   online: () => readonly string[],
 ): RolloutState | undefined {
   const busy = [bundle, update].find((rollout) => rollout?.turn) ?? [bundle, update].find(isRunning);
-  if (busy || bundle?.state !== "done") return busy;
-  const upgraded = new Set(bundle.upgraded);
-  return online().some((name) => !upgraded.has(name)) ? bundle : undefined;
+  const hasLateNode = (rollout: RolloutState | undefined): boolean => {
+    if (rollout?.state !== "done" || !servesLateNodes(rollout)) return false;
+    const upgraded = new Set(rollout.upgraded);
+    return online().some((name) => !upgraded.has(name));
+  };
+  return busy ?? [bundle, update].find(hasLateNode);
 }
 
 /** The rollout that reports describe: the unfinished one, or else the latest. */

@@ -93,6 +93,8 @@ export const RolloutState = z.looseObject({
   /** The names to which the rollout is limited. */
   only: z.array(z.string()).optional(),
   isScheduled: z.boolean().optional(),
+  /** Whether an update also serves nodes that return or join. One that an older version started does not. */
+  includesLateNodes: z.boolean().optional(),
   heldBack: ReleaseReport.shape.heldBack,
   upgraded: z.array(z.string()),
   /** The rollout slot: the one node that may be out of service. */

@@ -14,6 +14,7 @@ import {
   inUpgradeOrder,
   isIncluded,
   failedCondition,
+  servesLateNodes,
   settleSeconds,
   stallRejection,
   unhealthyNode,
@@ -71,10 +72,10 @@ function prepare(pass: ReleasePass): ReleaseStep {
   return { send: { ...order(pass, "prepare", unprepared), skipsFailures: rollout.wasDone === true }, next };
 }
 
-/** No node starts until all have prepared. Only a late node that rejects a finished bundle is left out. */
+/** No node starts until all have prepared. Only a late node that rejects a finished rollout is left out. */
 async function chooseNext(pass: ReleasePass, due: readonly ReleaseNode[]): Promise<Partial<RolloutState>> {
   const { rollout, responseOf } = pass;
-  const fate = isUpdate(rollout.release) ? "is offline and was left out" : "is upgraded when it returns";
+  const fate = servesLateNodes(rollout) ? "is upgraded when it returns" : "is offline and was left out";
   const skipped = due
     .filter(({ isAlive }) => !isAlive)
     .map(

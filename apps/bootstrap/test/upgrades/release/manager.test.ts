@@ -119,6 +119,7 @@ describe("Debian updates between a server and a worker", () => {
     await lead();
     expect(await server.report()).to.include({ kind: "debian", state: "done" });
     expect(downloads).to.deep.equal(Array(2).fill({ mirror: "http://m/debian", proxy: settings.proxy }));
+    expect(stored.get("debian-update")?.data?.["rollout"]).to.include('"includesLateNodes":true');
     now += DAY_MS;
     await lead();
     expect([downloads.length, stored.get("release-upgrade")]).to.deep.equal([4, bundle]);

@@ -183,6 +183,21 @@ describe("the rollout of Debian's updates", () => {
     ]);
   });
 
+  it("serves a node that returns and one that joins, and leaves one without a mirror in service", async () => {
+    cluster.rollout = { ...cluster.rollout, includesLateNodes: true };
+    cluster.node("w5").isAlive = false;
+    await expectOutcome("done", "w5 is upgraded when it returns", upgradesOf("w4", "s2", "s3", "s1"));
+    cluster.events.length = 0;
+    cluster.node("w5").isAlive = true;
+    Object.assign(cluster.node("w6"), { rejection: "no mirror", needsReboot: true });
+    expect(rolloutToAdvance(undefined, cluster.rollout, () => ["w5"])).to.equal(cluster.rollout);
+    await expectOutcome("done", "w6: no mirror", upgradesOf("w5"));
+    expect(cluster.cordoned.size).to.equal(0);
+    cluster.node("w6").rejection = undefined;
+    cluster.node("w6").bootstrap.forgetFailedUpdate();
+    await expectOutcome("done", "all nodes", upgradesOf("w5", "w6"));
+  });
+
   it("changes only the named nodes", async () => {
     cluster.rollout = { ...cluster.rollout, only: ["w5"] };
     cluster.node("s1").rejection = "it has no NVIDIA card";

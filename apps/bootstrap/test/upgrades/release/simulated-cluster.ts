@@ -81,7 +81,14 @@ class SimulatedNode implements ReleaseNode {
       version: async () => this.version,
       attempt: async () =>
         this.attempt && { ...this.attempt, problem: this.symptom === "no GPU" ? "a GPU is gone" : undefined },
-      download: async ({ driver }) => ({ packages: [], driver, requested: [], inUse: [], heldBack: [] }),
+      download: async ({ driver }) => ({
+        directory: "",
+        packages: [],
+        driver,
+        requested: [],
+        inUse: [],
+        heldBack: [],
+      }),
       updatedAt: async () => 0,
       recordUpdate: async () => void (this.isUpdateRecorded = true),
       check: async (source) => {

@@ -5,6 +5,8 @@ const SECRET_NAME =
 const SECRET_FIELD = new RegExp(`${SECRET_NAME}$`, "i");
 /** Copies of the whole object, and Helm values, which can hold anything. */
 const OMITTED_FIELDS = ["managedFields", "kubectl.kubernetes.io/last-applied-configuration", "values"];
+/** The files and scripts of `spec.hosts`. */
+const HOST_TEXTS = ["content", "script"];
 
 /** The first group of each pattern is kept. */
 const PATTERNS: readonly RegExp[] = [
@@ -40,7 +42,7 @@ export function redactJson(text: string, known: readonly string[] = []): string 
   const redact = (field: string, value: unknown): unknown => {
     if (OMITTED_FIELDS.includes(field)) return undefined;
     if (typeof value !== "string") return value;
-    return SECRET_FIELD.test(field) ? MARK : redactText(value, known);
+    return SECRET_FIELD.test(field) || HOST_TEXTS.includes(field) ? MARK : redactText(value, known);
   };
   try {
     return `${JSON.stringify(JSON.parse(text), redact, 2)}\n`;

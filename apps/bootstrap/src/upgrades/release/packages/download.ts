@@ -23,16 +23,16 @@ import { forbid, SUPPORTED_SERIES_PINS } from "./series.ts";
 import { mirrorSources, nodeSources, withComponents } from "./sources.ts";
 
 /** apt downloads as the user _apt, which cannot enter /var/lib/cluster-os. */
-export const DOWNLOADS = "/var/cache/cluster-os-update";
+const DOWNLOADS = "/var/cache/cluster-os-update";
 const LISTS_MS = 900_000;
 const PACKAGES_MS = 7_200_000;
 
 /** Read after the node's own configuration, which keeps its keys, logins and proxies. */
-const CONFIGURATION = `Dir::Etc::SourceList "/dev/null";
-Dir::Etc::SourceParts "${DOWNLOADS}/sources";
-Dir::Etc::Preferences "${DOWNLOADS}/preferences";
-Dir::State::Lists "${DOWNLOADS}/index/lists";
-Dir::Cache "${DOWNLOADS}/index";
+const configuration = (directory: string): string => `Dir::Etc::SourceList "/dev/null";
+Dir::Etc::SourceParts "${directory}/sources";
+Dir::Etc::Preferences "${directory}/preferences";
+Dir::State::Lists "${directory}/index/lists";
+Dir::Cache "${directory}/index";
 Acquire::Languages "none";
 Acquire::AllowInsecureRepositories "false";
 APT::Get::AllowUnauthenticated "false";
@@ -40,9 +40,9 @@ APT::Get::AutomaticRemove "false";
 APT::Get::Remove "false";
 APT::Install-Recommends "false";
 `;
-const APT = ["apt-get", `--config-file=${DOWNLOADS}/apt.conf`, "--quiet", "--yes"];
 
 export interface Download {
+  readonly directory: string;
   readonly packages: readonly BundledPackage[];
   readonly driver: GpuDriver | undefined;
   /** The packages to install even if nothing depends on them. */
@@ -51,12 +51,19 @@ export interface Download {
   readonly heldBack: readonly string[];
 }
 
-export function downloadedFile({ control }: BundledPackage): string {
+export function downloadedFile({ directory }: Download, { control }: BundledPackage): string {
   const parts = ["Package", "Version", "Architecture"].map((field) => fieldOf(control, field));
-  return `${DOWNLOADS}/packages/${parts.join("_").replaceAll(":", "%3a")}.deb`;
+  return `${directory}/packages/${parts.join("_").replaceAll(":", "%3a")}.deb`;
 }
 
-export async function download(root: string, update: Update["apt"], timeouts: Timeouts): Promise<Download> {
+/** With `only`, it fetches those packages and what they need, instead of the updates. */
+export async function download(
+  root: string,
+  update: Update["apt"],
+  timeouts: Timeouts,
+  { directory = DOWNLOADS, only }: { readonly directory?: string; readonly only?: readonly string[] } = {},
+): Promise<Download> {
+  const apt = ["apt-get", `--config-file=${directory}/apt.conf`, "--quiet", "--yes"];
   const { driver, proxy, isDryRun } = update;
   const env = proxy && {
     http_proxy: proxy.url,
@@ -70,53 +77,71 @@ export async function download(root: string, update: Update["apt"], timeouts: Ti
     });
   const installed = await installedPackages(root);
   if (driver) await requireDriverFits(root, driver, installed);
-  await configure(root, update, installed);
+  await configure(root, directory, update, installed);
   try {
-    await fetch("read the package lists", [...APT, "--error-on=any", "update"], LISTS_MS);
-    if ((await runIn(root, [...APT, "indextargets", "Created-By: Packages"])) === "")
+    await fetch("read the package lists", [...apt, "--error-on=any", "update"], LISTS_MS);
+    if ((await runIn(root, [...apt, "indextargets", "Created-By: Packages"])) === "")
       throw new Error(
         "it has no apt source with packages; add Debian's to /etc/apt/sources.list.d, or use --mirror",
       );
-    const requested = driver ? driverPackages(driver, await architectureOf(root)) : [];
-    const resolution = await resolve(root, APT, ["upgrade", "--with-new-pkgs", ...requested]).catch(
-      (cause: unknown) => {
-        if (!driver) throw cause;
-        const advice = `its apt sources or mirror must offer Debian's ${DRIVERS[driver].components.join(" and ")}`;
-        throw new Error(`cannot install the driver; ${advice}. apt reported: ${describeError(cause)}`, {
-          cause,
-        });
-      },
-    );
-    const packages = await describe(root, resolution.versions);
+    const requested = only ?? (driver ? driverPackages(driver, await architectureOf(root)) : []);
+    const action = only ? ["install"] : ["upgrade", "--with-new-pkgs"];
+    const resolution = await resolve(root, apt, [...action, ...requested]).catch((cause: unknown) => {
+      if (only)
+        throw new Error(`cannot install ${only.join(", ")}: ${whyNotInstallable(describeError(cause))}`);
+      if (!driver) throw cause;
+      const advice = `its apt sources or mirror must offer Debian's ${DRIVERS[driver].components.join(" and ")}`;
+      throw new Error(`cannot install the driver; ${advice}. apt reported: ${describeError(cause)}`, {
+        cause,
+      });
+    });
+    const packages = await describe(root, directory, resolution.versions);
     if (packages.length > 0 && !isDryRun) {
-      await requireRoom(root, DOWNLOADS, requiredBytes(packages, installed));
-      await runIn(root, ["chown", "_apt", `${DOWNLOADS}/packages`]);
+      await requireRoom(root, directory, requiredBytes(packages, installed));
+      await runIn(root, ["chown", "_apt", `${directory}/packages`]);
       const command = [
         "env",
-        `--chdir=${DOWNLOADS}/packages`,
-        ...APT,
+        `--chdir=${directory}/packages`,
+        ...apt,
         "download",
         ...exactly(resolution.versions),
       ];
-      await fetch("download the updates", command, PACKAGES_MS);
+      await fetch(`download the ${only ? "packages" : "updates"}`, command, PACKAGES_MS);
     }
+    if (only) return { directory, packages, driver, requested, inUse: [], heldBack: [] };
     const inUse = await packagesInUse(
       root,
       installed.filter(({ name }) => resolution.versions.has(name)),
     );
-    return { packages, driver, requested, inUse, heldBack: await heldBack(root, APT, resolution, installed) };
+    return {
+      directory,
+      packages,
+      driver,
+      requested,
+      inUse,
+      heldBack: await heldBack(root, apt, resolution, installed),
+    };
   } finally {
-    await rm(join(root, DOWNLOADS, "index"), { recursive: true, force: true });
+    await rm(join(root, directory, "index"), { recursive: true, force: true });
   }
+}
+
+function whyNotInstallable(output: string): string {
+  const unknown = /Unable to locate package (\S+)/.exec(output)?.[1];
+  if (unknown !== undefined) return `the apt sources have no package ${unknown}; check its spelling`;
+  if (!output.includes("remove is disabled")) return `apt reported: ${output}`;
+  const removed = /will be REMOVED: (.+?) The following/.exec(output)?.[1] ?? "other packages";
+  return `that would remove ${removed}; choose another package`;
 }
 
 /** Starts from empty lists, so that an old index can never pass for a current one. */
 async function configure(
   root: string,
+  path: string,
   { mirror, driver }: Update["apt"],
   installed: readonly InstalledPackage[],
 ): Promise<void> {
-  const directory = join(root, DOWNLOADS);
+  const directory = join(root, path);
   await rm(directory, { recursive: true, force: true });
   for (const name of ["sources", "packages", "index/lists/partial", "index/archives/partial"])
     await mkdir(join(directory, name), { recursive: true });
@@ -130,18 +155,22 @@ async function configure(
   const own = String((await readFileIfExists(join(root, "etc/apt/preferences"))) ?? "");
   const pins = [forbid("cluster-os cluster-os-*", "version *"), SUPPORTED_SERIES_PINS, own];
   await writeFile(join(directory, "preferences"), pins.join("\n"));
-  await writeFile(join(directory, "apt.conf"), CONFIGURATION);
+  await writeFile(join(directory, "apt.conf"), configuration(path));
 }
 
 const exactly = (versions: ReadonlyMap<string, string>): string[] =>
   [...versions].map(([name, version]) => `${name}=${version}`);
 
-async function describe(root: string, versions: ReadonlyMap<string, string>): Promise<BundledPackage[]> {
+async function describe(
+  root: string,
+  directory: string,
+  versions: ReadonlyMap<string, string>,
+): Promise<BundledPackage[]> {
   if (versions.size === 0) return [];
   const native = await architectureOf(root);
   const records = await runIn(root, [
     "apt-cache",
-    `--config-file=${DOWNLOADS}/apt.conf`,
+    `--config-file=${directory}/apt.conf`,
     "show",
     ...exactly(versions),
   ]);

@@ -88,7 +88,7 @@ const versionOf = ({ control }: BundledPackage): string => fieldOf(control, "Ver
 const ownVersion = (installed: readonly InstalledPackage[]): string =>
   installed.find(({ name }) => name === "cluster-os")?.version ?? "0";
 
-function requireConfigured(installed: readonly InstalledPackage[]): void {
+export function requireConfigured(installed: readonly InstalledPackage[]): void {
   const unfinished = installed.find(({ isConfigured }) => !isConfigured);
   if (unfinished)
     throw new Error(
