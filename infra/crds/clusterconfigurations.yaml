@@ -138,6 +138,15 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r"^([0-9]{1,6}h)?([0-9]{1,6}m)?([0-9]{1,6}s)?$") && duration(self) >= duration("1s")
                       message: must be a duration of at least 1s in hours, minutes and seconds, for example 15m or 1h
+                timeZone:
+                  description: The time zone of shells, jobs and notebooks on every node, such as `Europe/Berlin`. Schedules do not follow it. If absent, each node keeps its zone.
+                  type: string
+                  maxLength: 64
+                  x-kubernetes-validations:
+                    - rule: self.matches(r"^(UTC|[A-Z][A-Za-z]+([/][A-Z][A-Za-z0-9_+-]*){1,2})$")
+                      message: must be a name from `timedatectl list-timezones`, such as Europe/Berlin, or UTC
+                    - rule: timestamp('2000-01-01T00:00:00Z').getHours(self) >= 0
+                      message: must be a name from `timedatectl list-timezones`, such as Europe/Berlin, or UTC
                 openPorts:
                   description: Ports or port ranges that every node opens to the local network, for example `30080/tcp` for a NodePort or `60000-61000/udp`. Each node also opens the `openPorts` of its own config file. Changes take effect within 30 seconds.
                   maxItems: 64

@@ -410,6 +410,10 @@ spec:
                     os:
                       description: Operating system, for example Debian GNU/Linux 13 (trixie).
                       type: string
+                timeZone:
+                  description: Time zone of the node, for example Europe/Berlin.
+                  type: string
+                  maxLength: 64
                 slurm:
                   description: State of SLURM on the node. Absent if the node does not run SLURM.
                   type: object

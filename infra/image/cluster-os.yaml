@@ -61,4 +61,8 @@ wifi:
 # Without it, the first PC starts alone and the others join it.
 #expect: 3
 
+# --- Time zone ---
+# For shells, jobs and notebooks. Without it, they use UTC.
+#timeZone: Europe/Berlin
+
 # To check this file on a machine with Cluster-OS: cluster-os config check FILE

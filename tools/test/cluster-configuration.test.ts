@@ -54,6 +54,16 @@ describe("ClusterConfiguration on a real API server", function () {
     }
   });
 
+  it("knows the names of time zones", async () => {
+    const withZone = (timeZone: string) => dryRun(clusterConfigurationObject(settingsOfFile({ timeZone })));
+    for (const name of ["UTC", "Etc/GMT+5", "America/Argentina/Salta", "US/Eastern"])
+      expect((await withZone(name)).stderr).to.equal("");
+    for (const name of ["Europe/Berln", "Europe/BERLIN", "America/Argentina"])
+      expect((await withZone(name)).stderr)
+        .to.contain("spec.timeZone")
+        .and.contain("timedatectl list-timezones");
+  });
+
   it("rejects a second object with another name", async () => {
     const object = clusterConfigurationObject(settingsOfFile({}));
     const { isDone, stderr } = await dryRun({ ...object, metadata: { name: "another" } });

@@ -18,6 +18,7 @@ import { recoveryModule } from "./recovery/module.ts";
 import { shutdownModule } from "./shutdown/module.ts";
 import { snapshotsModule } from "./snapshots/module.ts";
 import { timeModule } from "./time/module.ts";
+import { timeZoneModule } from "./time/zone-module.ts";
 import { UpgradeModule } from "./upgrades/module.ts";
 
 /** Creates all of bootstrap's modules. A module can depend only on those above it. */
@@ -39,6 +40,7 @@ export async function createModules(context: ModuleContext): Promise<readonly Mo
     new KubernetesModule(context, { mesh, firewall, time, controlPlane, probe, upgrade }),
   );
   const images = add(new ImagesModule(context, { upgrade }));
+  const { zone } = add(timeZoneModule(context, { images }));
   add(apiAccessModule(context));
   add(netbootModule(context));
   add(addonsModule(context, { firewall, controlPlane }));
@@ -52,6 +54,7 @@ export async function createModules(context: ModuleContext): Promise<readonly Mo
       mesh,
       firewall,
       time,
+      zone,
       controlPlane,
       kubernetes,
       images,

@@ -108,6 +108,19 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     return token;
   }
 
+  it("names the time zone of most nodes that are Ready", async () => {
+    expect((await call("GET /time-zone")).text).to.equal("{}");
+    const nodes = ["Etc/UTC True", "Etc/UTC False", "Etc/UTC False", "Asia/Tokyo True", "Asia/Tokyo True"];
+    for (const [index, [timeZone, status]] of nodes.map((one) => one.split(" ")).entries()) {
+      const node = {
+        metadata: { name: `n-${index}` },
+        status: { timeZone, conditions: [{ type: "Ready", status }] },
+      };
+      fake.world.create("clusternodes", node as never);
+    }
+    expect((await call("GET /time-zone")).text).to.equal('{"name":"Asia/Tokyo"}');
+  });
+
   it("serves only the hub, and only with a token for this service", async () => {
     expect(await statusOf("GET /setup")).to.equal(200);
     for (const token of ["other", "hub-for-kubernetes", "invalid", ""])

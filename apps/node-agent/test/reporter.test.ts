@@ -127,6 +127,22 @@ describe("reporter", () => {
     expect(kube.status?.capabilities).to.deep.equal(capabilities);
   });
 
+  it("leaves the time zone out until the CRD declares it", async () => {
+    node = { ...nodeStatus(), timeZone: "Asia/Kolkata" };
+    const older = {
+      readNode: () => kube.readNode(),
+      applyStatus: async (status: ClusterNodeStatus) => {
+        if (!status.timeZone) return kube.applyStatus(status);
+        throw new KubeError(".status.timeZone: field not declared in schema", { status: 500 });
+      },
+    };
+    await reporter.reconcile(older, signal);
+    expect(kube.status).to.include.keys("nodeID").and.not.include.keys("timeZone");
+    now += 60_000;
+    await reporter.reconcile(kube, signal);
+    expect(kube.status?.timeZone).to.equal("Asia/Kolkata");
+  });
+
   it("leaves only the newer fields of storage out until the CRD declares them", async () => {
     const released = { mount: { state: "Mounted" }, cluster: { health: "HEALTH_ERR" } };
     const storage = { ...released, disks: [], cluster: { ...released.cluster, damaged: true } };

@@ -111,6 +111,7 @@ export const NodeStatus = z.object({
     .describe("Number of members in each state, as seen by this node and including it."),
   controlPlane: ControlPlaneStatus.describe("The set of servers, as known to this node."),
   mesh: MeshStatus.optional().describe("The mesh interface; absent before it is up."),
+  timeZone: z.string().optional().describe("The node's time zone. Absent if it has no name."),
   clockOffsets: z
     .array(
       z.object({

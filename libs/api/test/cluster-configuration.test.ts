@@ -59,7 +59,7 @@ describe("seeding the cluster's settings from a config file", () => {
 
   it("copies each seeding field into the spec", () => {
     const file = parseConfigFile(
-      "admission: approve\nmaxServers: 3\nfailedServerGrace: 99999h\ncertificateLife: 99999h\nsnapshotInterval: 1s\n",
+      "admission: approve\nmaxServers: 3\nfailedServerGrace: 99999h\ncertificateLife: 99999h\nsnapshotInterval: 1s\ntimeZone: UTC\n",
     );
     expect(Object.keys(file)).to.have.members(Object.keys(SEEDING_FIELDS));
     expect(settingsOfFile(file)).to.deep.equal({
@@ -72,6 +72,7 @@ describe("seeding the cluster's settings from a config file", () => {
       },
       certificateLife: "99999h",
       snapshotInterval: "1s",
+      timeZone: "UTC",
     });
   });
 

@@ -52,6 +52,12 @@ export const INVALID_CONFIGURATIONS: readonly InvalidSpec[] = [
     field: "snapshotInterval",
     reason: "at least 1s",
   },
+  {
+    name: "an abbreviation as the time zone",
+    spec: { timeZone: "EST" },
+    field: "timeZone",
+    reason: "timedatectl list-timezones",
+  },
 ];
 
 const file = (path: string, mode?: string) => ({ files: [{ path, content: "", mode }] });

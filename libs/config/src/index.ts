@@ -36,6 +36,7 @@ export { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT } from "./schema/open-port.ts";
 export { foreignKeyProblem } from "./schema/ssh-keys.ts";
 export type { ConfigStaticAddress } from "./schema/static-addresses.ts";
 export type { ConfigStaticRoute } from "./schema/static-routes.ts";
+export { TIME_ZONE, TIME_ZONE_RULE } from "./schema/time-zone.ts";
 export { userKeyProblem, type ConfigUser } from "./schema/users.ts";
 export type { ConfigWifi } from "./schema/wifi.ts";
 export { describeSyntaxError, foreignContent } from "./syntax.ts";

@@ -39,6 +39,7 @@ export const FIELD_KINDS = {
   snapshotInterval: "cluster",
   certificateLife: "cluster",
   maxServers: "cluster",
+  timeZone: "cluster",
 } as const satisfies Record<keyof ClusterConfigFile, "served" | "secret" | "own" | "cluster">;
 
 /** Without a join key the PC waits for approval, and with `clusterId` it neither founds a cluster nor joins another. */

@@ -90,6 +90,10 @@ export class ImagesModule implements Module {
     ];
   }
 
+  get settings(): Pick<SettingsSync, "current" | "changed"> {
+    return this.#settings;
+  }
+
   get problems(): readonly Problem[] {
     const failures = this.#report.flatMap(({ name, problem }) =>
       problem === undefined

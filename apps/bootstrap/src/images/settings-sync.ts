@@ -12,6 +12,7 @@ const ImageSettings = ClusterConfigurationSpecSchema.pick({
   proxy: true,
   registries: true,
   importedImages: true,
+  timeZone: true,
 });
 export type ImageSettings = z.output<typeof ImageSettings>;
 
@@ -23,7 +24,7 @@ export interface SettingsSyncOptions {
   readonly timeouts: Timeouts;
 }
 
-/** Distributes the image settings to every node. Only servers can read the ClusterConfiguration, so other nodes poll them. */
+/** Distributes the image settings and the time zone to every node. Only servers can read the ClusterConfiguration, so other nodes poll them. */
 export class SettingsSync {
   readonly #options: SettingsSyncOptions;
   #current: ImageSettings | undefined;
@@ -42,8 +43,8 @@ export class SettingsSync {
     return this.#current;
   }
 
-  readFromApi({ proxy, registries, importedImages }: ClusterConfigurationSpec): void {
-    this.#current = { proxy, registries, importedImages };
+  readFromApi({ proxy, registries, importedImages, timeZone }: ClusterConfigurationSpec): void {
+    this.#current = { proxy, registries, importedImages, timeZone };
     this.#readAt = this.#options.clock.now();
     this.#reads.notify();
   }

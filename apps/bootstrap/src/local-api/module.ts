@@ -17,6 +17,7 @@ import { NODE_REPORT_TOPIC, nodeReportHandler } from "../monitoring/nodes/report
 import type { ControlPlane } from "../server/control-plane.ts";
 import type { TimeModule } from "../time/module.ts";
 import type { UpgradeModule } from "../upgrades/module.ts";
+import type { TimeZone } from "../time/zone.ts";
 import { warningOf } from "../shutdown/plan.ts";
 import { renderMetrics } from "./metrics.ts";
 import { autopilotStatus, clusterStatus, memberList, nodeReport } from "./reports.ts";
@@ -27,6 +28,7 @@ interface Dependencies {
   readonly mesh: MeshModule;
   readonly firewall: FirewallModule;
   readonly time: TimeModule;
+  readonly zone: TimeZone;
   readonly controlPlane: ControlPlane;
   readonly kubernetes: KubernetesModule;
   readonly images: ImagesModule;
@@ -99,6 +101,8 @@ async function nodeStatus(context: ModuleContext, modules: Dependencies): Promis
     leaving: departure.waitsFor(),
     steps: steps.list(),
     clocks: time.clocks,
+    timeZone: await modules.zone.read(),
+    timeZoneProblems: modules.zone.problems,
     interfaces: context.interfaces(),
     counters: protocol.counters(),
     firewallError: firewall.controller.error,

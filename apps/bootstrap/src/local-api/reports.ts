@@ -197,6 +197,8 @@ export interface NodeReportInput {
   readonly addressPlanProblems: readonly Problem[];
   readonly imageProblems?: readonly Problem[];
   readonly hostProblems?: readonly Problem[];
+  readonly timeZone?: string | undefined;
+  readonly timeZoneProblems?: readonly Problem[];
   readonly joinProblems?: readonly Problem[];
   readonly bootProblems?: readonly Problem[];
   /** The timeout scale. */
@@ -295,6 +297,7 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
       ...(input.settingsProblem === undefined ? [] : [settingsProblem(input.settingsProblem)]),
       ...(input.imageProblems ?? []),
       ...(input.hostProblems ?? []),
+      ...(input.timeZoneProblems ?? []),
       ...(input.joinProblems ?? []),
       ...(input.kubernetes?.isEtcdFull ? [ETCD_PROBLEM] : []),
       ...(input.pathProblem === undefined ? [] : [{ kind: "path-too-narrow", message: input.pathProblem }]),
@@ -306,6 +309,7 @@ export function nodeReport(input: NodeReportInput): NodeStatus {
         view.members().map(({ member }) => member),
       ),
     ],
+    ...(input.timeZone !== undefined && { timeZone: input.timeZone }),
     clockOffsets: [...input.clocks.offsets],
     ...(input.leaving !== undefined && { leaving: input.leaving }),
     ...(input.timeouts.scale !== 1 && { patience: input.timeouts.scale }),

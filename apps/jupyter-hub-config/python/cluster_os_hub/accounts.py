@@ -78,6 +78,10 @@ class Accounts:
         response = await self._get("/v1/setup")
         return response is not None and response.json().get("needed") is True
 
+    async def time_zone(self) -> str | None:
+        response = await self._get("/v1/time-zone")
+        return None if response is None else response.json().get("name")
+
     async def ca_certificate(self) -> bytes | None:
         response = await self._get("/v1/ca.crt")
         return None if response is None else response.body

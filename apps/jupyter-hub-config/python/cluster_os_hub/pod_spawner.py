@@ -82,6 +82,9 @@ class PodSpawner(KubeSpawner):
         self._environment = launch.environment | {
             "JUPYTERHUB_SERVICE_URL": f"http://0.0.0.0:{PORT}{launch.environment['JUPYTERHUB_SERVICE_PREFIX']}",
         }
+        # Not a mount on /etc/localtime: that is a link, so the mount would replace the image's zone UTC.
+        if zone := await self._cluster.accounts.time_zone():
+            self._environment["TZ"] = zone
         for name, value in pod_settings(self._cluster, launch).items():
             if not self.has_trait(name):
                 raise AttributeError(f"KubeSpawner has no setting {name}")

@@ -85,6 +85,7 @@ class Accounts(Mock):
         self.links = {}
         self.forms = []
         self.key = 1
+        self.time_zone = None
 
     def add(self, name, admin=False):
         self.users[name] = {"name": name, "uid": 10000 + len(self.users), "admin": admin, "ready": True}
@@ -121,6 +122,8 @@ class Accounts(Mock):
                 return 200, self.users[name]
             case "POST", ["users", name, "slurm-token"] if name in self.users:
                 return 200, {"token": self.slurm_token(name)}
+            case "GET", ["time-zone"] if self.time_zone:
+                return 200, {"name": self.time_zone}
             case "GET", ["ca.crt"]:
                 return 200, b"-----BEGIN CERTIFICATE-----\n"
         return 404, {"message": "There is no such user."}

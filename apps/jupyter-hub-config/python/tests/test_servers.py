@@ -22,7 +22,10 @@ def test_a_job_reads_what_a_pod_wrote(hub):
     ada = hub.user("ada")
     # A user's module must not replace one that the server imports.
     (hub.homes / "ada/tornado.py").write_text("raise SystemExit")
+    hub.accounts.time_zone = "Asia/Kolkata"
     assert "ready" in ada.start("pod")
+    hub.accounts.time_zone = None
+    assert ada.run_cell("import time; print(time.strftime('%z'))") == "+0530\n"
     (hub.homes / "ada/tornado.py").unlink()
     assert ada.run_cell("print(open('note', 'w').write('hello'))") == "5\n"
     check_new_kernel(hub, ada, "science")

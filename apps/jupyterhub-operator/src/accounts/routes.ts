@@ -8,6 +8,7 @@ import type { Router } from "./server.ts";
 import type { Setup } from "./setup.ts";
 import { issueSlurmToken } from "./slurm-token.ts";
 import { changedKeys, keyView } from "./ssh-keys.ts";
+import { commonTimeZone } from "./time-zone.ts";
 import { viewOf } from "./user-view.ts";
 
 const WithPassword = AddressClaim.extend({ password: z.string() });
@@ -65,6 +66,8 @@ export function accountsRouter(context: AccountsContext, setup: Setup): Router {
       }
       case "POST /v1/users/NAME/slurm-token":
         return issueSlurmToken(context, await requireUser(name));
+      case "GET /v1/time-zone":
+        return { name: commonTimeZone(await store.nodes()) };
       case "GET /v1/ca.crt": {
         const certificate = (await store.secret(FRONT_DOOR_CA_SECRET))?.data?.["tls.crt"];
         if (!certificate) throw new Rejection(404, "The cluster has no certificate authority.");

@@ -52,7 +52,12 @@ const REJECTED_MS = 30_000;
 
 /** What can be left out of the status. Two roles first lose only their newer fields, because the operators need the rest. */
 type StatusSection =
-  RoleName | "capabilities" | "capabilities.architecture" | "newer-storage" | "newer-environments";
+  | RoleName
+  | "capabilities"
+  | "capabilities.architecture"
+  | "timeZone"
+  | "newer-storage"
+  | "newer-environments";
 
 type ReporterKube = Pick<AgentKube, "readNode" | "applyStatus">;
 
@@ -118,11 +123,12 @@ export class Reporter {
       this.#node.forget();
       const sent = observed.roles.filter(({ status }) => status !== undefined).map(({ name }) => name);
       const newer = observed.capabilities.cpuTopology ? (["capabilities"] as const) : [];
+      const zone = wanted.timeZone === undefined ? [] : (["timeZone"] as const);
       // The CRD of the last release lacks only the architecture. Without the topology, SLURM would change the node's share.
       const newest = observed.capabilities.architecture
         ? rejectedRoles(error, ["capabilities.architecture"])
         : [];
-      const rejected = newest.length > 0 ? newest : rejectedRoles(error, [...sent, ...newer]);
+      const rejected = newest.length > 0 ? newest : rejectedRoles(error, [...sent, ...newer, ...zone]);
       if (rejected.length === 0) throw error;
       logger.warn("the API server rejected the status of a role; reporting the rest", {
         roles: rejected,
@@ -155,7 +161,8 @@ export class Reporter {
       this.#poll = { at: now, isHealthy, response: await this.#queryBootstrap(signal) };
     }
     const { isHealthy } = this.#poll;
-    const { status: node, at } = this.#poll.response;
+    const { status, at } = this.#poll.response;
+    const node = this.#isRejected("timeZone") ? { ...status, timeZone: undefined } : status;
     const capabilities = await this.#capabilities.get(now, host.capabilities);
     return {
       capabilities: this.#acceptedPartOf(capabilities),

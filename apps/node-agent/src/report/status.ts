@@ -73,6 +73,7 @@ export function planStatus(observed: ReportObserved, wallTimeMs: number): Cluste
     addresses: addressesOf(node),
     ...(mesh && { mesh: meshReport(mesh, wallTimeMs) }),
     versions: { clusterOs: node.version, ...versions },
+    ...(node.timeZone !== undefined && { timeZone: node.timeZone }),
     ...parts,
     conditions: conditionsOf(observed, wallTimeMs),
     observedGeneration: generation,

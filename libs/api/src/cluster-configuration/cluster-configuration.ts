@@ -1,4 +1,4 @@
-import { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT } from "@cluster-os/config";
+import { isOpenPort, MAX_OPEN_PORTS, OPEN_PORT, TIME_ZONE, TIME_ZONE_RULE } from "@cluster-os/config";
 import { z } from "zod";
 import { AlertSettings } from "../alerts.ts";
 import { BackupSettings } from "../backup/settings.ts";
@@ -12,7 +12,7 @@ import { boundedDuration } from "../resources/duration.ts";
 import { listMap } from "../resources/lists.ts";
 import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
-import { withRules } from "../resources/rules.ts";
+import { matching, withRules } from "../resources/rules.ts";
 import { SEEDING_FIELDS } from "./seeding-fields.ts";
 
 /** The name of the one ClusterConfiguration. */
@@ -102,6 +102,12 @@ const OpenPort = withRules(z.string().max(32), [
   },
 ]);
 
+const TimeZone = withRules(z.string().max(64), [
+  matching(TIME_ZONE, `must be ${TIME_ZONE_RULE}`),
+  // getHours fails for a name that the API server's time zone database lacks.
+  { cel: "timestamp('2000-01-01T00:00:00Z').getHours(self) >= 0", message: `must be ${TIME_ZONE_RULE}` },
+]);
+
 export const ClusterConfigurationSpecSchema = z.object({
   admission: Admission.prefault({}).describe("How new nodes are admitted."),
   servers: Servers.prefault({}).describe("How autopilot chooses the control-plane nodes (servers)."),
@@ -110,6 +116,9 @@ export const ClusterConfigurationSpecSchema = z.object({
   ),
   snapshotInterval: SnapshotInterval.default("1h").describe(
     "How often an etcd snapshot is taken. Two other nodes store an encrypted copy.",
+  ),
+  timeZone: TimeZone.optional().describe(
+    "The time zone of shells, jobs and notebooks on every node, such as `Europe/Berlin`. Schedules do not follow it. If absent, each node keeps its zone.",
   ),
   openPorts: z
     .array(OpenPort)

@@ -15,7 +15,7 @@ import { MANAGED_BY } from "../objects/names.ts";
  * exists.
  */
 export function settingsOfFile(file: ClusterConfigFile): ClusterConfigurationSpec {
-  const { admission, maxServers, failedServerGrace, certificateLife, snapshotInterval } = file;
+  const { admission, maxServers, failedServerGrace, certificateLife, snapshotInterval, timeZone } = file;
   return ClusterConfigurationSpecSchema.parse({
     ...(admission !== undefined && { admission: { mode: admission === "open" ? "Open" : "Approve" } }),
     servers: {
@@ -24,6 +24,7 @@ export function settingsOfFile(file: ClusterConfigFile): ClusterConfigurationSpe
     },
     ...(certificateLife !== undefined && { certificateLife }),
     ...(snapshotInterval !== undefined && { snapshotInterval }),
+    ...(timeZone !== undefined && { timeZone }),
   });
 }
 

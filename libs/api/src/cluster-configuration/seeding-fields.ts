@@ -7,4 +7,5 @@ export const SEEDING_FIELDS = {
   failedServerGrace: "servers.failedServerGrace",
   certificateLife: "certificateLife",
   snapshotInterval: "snapshotInterval",
+  timeZone: "timeZone",
 } as const satisfies Partial<Record<keyof ClusterConfigFile, string>>;

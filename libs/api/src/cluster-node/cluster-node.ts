@@ -168,6 +168,7 @@ const Status = z
     addresses: listMap(NodeAddress, ["type", "address"], 64, "Network addresses of the node."),
     mesh: Mesh.optional().describe("State of the encrypted mesh, as seen from this node."),
     versions: Versions.optional().describe("Software versions on the node."),
+    timeZone: z.string().max(64).optional().describe("Time zone of the node, for example Europe/Berlin."),
     slurm: SlurmNodeStatus.optional().describe(
       "State of SLURM on the node. Absent if the node does not run SLURM.",
     ),

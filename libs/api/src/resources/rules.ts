@@ -12,7 +12,7 @@ export interface Rule<Value> {
   readonly path?: readonly string[];
 }
 
-/** A CEL-only rule that compares with the previous object, which zod cannot see. */
+/** A CEL-only rule. It needs something that zod cannot see, such as the previous object. */
 export interface TransitionRule {
   readonly cel: string;
   readonly message: string;

@@ -5,6 +5,7 @@ import { ConfigInstall } from "./install.ts";
 import { ConfigSshKeys } from "./ssh-keys.ts";
 import { ConfigStaticAddresses } from "./static-addresses.ts";
 import { ConfigStaticRoutes } from "./static-routes.ts";
+import { ConfigTimeZone, TIME_ZONE_RULE } from "./time-zone.ts";
 import { ConfigUsers } from "./users.ts";
 import { ConfigWifi } from "./wifi.ts";
 import { isOpenPort, MAX_OPEN_PORTS } from "./open-port.ts";
@@ -100,6 +101,11 @@ export const ClusterConfigFile = z.strictObject({
       "by more than four minutes. `[]` turns off both DHCP's servers and the pool. While no NTP server responds, the " +
       "nodes synchronize their clocks with each other.",
     'a list of at most 16 names or addresses, for example ["ntp.example.org", "10.0.0.1"]',
+  ),
+  timeZone: field(
+    ConfigTimeZone,
+    `The time zone of shells, jobs and notebooks on every node. Default: each node's own, which is UTC after an installation. ${SEEDS}`,
+    TIME_ZONE_RULE,
   ),
   firewall: field(
     FirewallMode,

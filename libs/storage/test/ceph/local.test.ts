@@ -39,6 +39,8 @@ describe("a node's own decisions", () => {
     const without = { ...map, osds: map.osds.slice(0, 2) };
     expect(ceph.isPurged(record, map)).to.equal(false);
     expect(ceph.isPurged(record, without)).to.equal(true);
+    // A monitor prints the time in its own zone.
+    expect(ceph.isPurged(record, { ...without, created: "2026-12-26T21:27:01.115573+0530" })).to.equal(true);
     for (const change of [
       { fsid: uuid(9) },
       { created: "2030-01-01T00:00:00.000000+0000" },
