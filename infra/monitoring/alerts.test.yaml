@@ -55,6 +55,19 @@ tests:
           - { labels: '{alertname="StorageDegraded"}', value: 1 }
           - { labels: '{alertname="StorageAlmostFull"}', value: 1 }
           - { labels: '{alertname="HubNotReady"}', value: 1 }
+  - name: the hub's certificate is about to expire after 20 minutes, and has expired after 40
+    interval: 1m
+    input_series:
+      - { series: 'cluster_os_hub_certificate_problem{reason="ExpiresSoon"}', values: _x20 1x19 stale }
+      - { series: 'cluster_os_hub_certificate_problem{reason="Expired"}', values: _x40 1x20 }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 19m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{ labels: '{alertname="HubCertificateExpiring"}', value: 1 }]
+      - expr: count by (alertname, reason) (ALERTS{alertstate="firing"})
+        eval_time: 55m
+        exp_samples: [{ labels: '{alertname="HubCertificateUnusable",reason="Expired"}', value: 1 }]
   - name: data is at risk after 20 minutes, although all nodes respond
     interval: 1m
     input_series:

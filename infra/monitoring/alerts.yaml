@@ -106,6 +106,20 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "JupyterHub is not ready; see kubectl describe jupyterhub"
+      - alert: HubCertificateExpiring
+        expr: max(cluster_os_hub_certificate_problem{reason="ExpiresSoon"})
+        for: 10m
+        keep_firing_for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "JupyterHub's certificate expires within 14 days; renew it, and update the Secret that cluster-os status names"
+      - alert: HubCertificateUnusable
+        expr: max by (reason) (cluster_os_hub_certificate_problem{reason!="ExpiresSoon"})
+        for: 10m
+        keep_firing_for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "JupyterHub cannot use its certificate ({{ $labels.reason }}); see cluster-os status"
   # These metrics pause while workspace-operator fails over, which must not end an alert.
   - name: storage
     rules:

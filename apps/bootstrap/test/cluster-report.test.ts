@@ -4,6 +4,7 @@ import { expect } from "chai";
 import { LastingError } from "../src/kubernetes/lasting-error.ts";
 import { bootAgeMs } from "../src/monitoring/boot-age.ts";
 import { completeStatus } from "../src/monitoring/cluster-report.ts";
+import { hubMetrics } from "../src/monitoring/metrics.ts";
 import { nodeProblems, type LiveNode } from "../src/monitoring/nodes/problems.ts";
 import { planRecord } from "../src/monitoring/nodes/records.ts";
 import { Startup } from "../src/monitoring/nodes/startup.ts";
@@ -70,6 +71,17 @@ describe("the services' problems", () => {
     };
     expect(of("3 slow ops, oldest one blocked for 40 sec")).to.deep.equal(["storage-unhealthy"]);
     expect(of("1 daemons have recently crashed")).to.deep.equal([]);
+  });
+
+  it("include a certificate of the hub that expires soon or cannot be used, which is also a metric", () => {
+    const of = (status: "True" | "False", reason: string, ready = READY): unknown[] => {
+      const hub = { conditions: [ready, condition("CertificateReady", status, reason)] };
+      return [...kinds({ services: { hub }, silentOperators: [] }), /problem\{.*/.exec(hubMetrics(hub))?.[0]];
+    };
+    expect(of("True", "ExpiresSoon")).to.deep.equal(["hub-certificate", 'problem{reason="ExpiresSoon"} 1']);
+    expect(of("False", "Expired")).to.deep.equal(["hub-certificate", 'problem{reason="Expired"} 1']);
+    expect(of("True", "SiteCertificate")).to.deep.equal([undefined]);
+    expect(of("False", "Expired", condition("Ready", "Unknown"))).to.deep.equal(["hub-not-ready", undefined]);
   });
 
   it("include a slow disk", () => {

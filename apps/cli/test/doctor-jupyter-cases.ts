@@ -1,7 +1,7 @@
 import type { HostFacts } from "../src/doctor/facts.ts";
 
-function hub(conditions: Record<string, "True" | "False" | "Unknown">) {
-  const rest = { reason: "Test", lastTransitionTime: "2026-01-01T00:00:00Z" };
+function hub(conditions: Record<string, "True" | "False" | "Unknown">, reason = "Test") {
+  const rest = { reason, lastTransitionTime: "2026-01-01T00:00:00Z" };
   const listed = Object.entries(conditions).map(([type, status]) => ({
     type,
     status,
@@ -21,6 +21,11 @@ export const JUPYTER_CASES: readonly { name: string; change: Partial<HostFacts>;
     name: "a JupyterHub that is down and was edited by hand",
     change: hub({ Ready: "False", Drifted: "True" }),
     expected: ["jupyterhub-not-ready warning: see Ready", "jupyterhub-problem warning: see Drifted"],
+  },
+  {
+    name: "a certificate that expires soon",
+    change: hub({ CertificateReady: "True" }, "ExpiresSoon"),
+    expected: ["jupyterhub-problem warning: see CertificateReady"],
   },
   {
     name: "a front door whose port is taken, once",

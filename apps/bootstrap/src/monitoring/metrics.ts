@@ -1,5 +1,6 @@
 import { findCondition, type JupyterHubStatus, type ServiceStates } from "@cluster-os/api";
 import type { PeerState } from "@cluster-os/mesh";
+import { certificateProblem } from "./service-problems.ts";
 
 /** WireGuard discards a session at this age. */
 const SESSION_MS = 180_000;
@@ -18,7 +19,10 @@ export function meshMetrics(all: readonly PeerState[], nowMs: number): string {
 export function hubMetrics(hub: JupyterHubStatus | undefined): string {
   if (!hub || findCondition(hub.conditions, "Ready")?.status === "Unknown") return "";
   const isReady = findCondition(hub.conditions, "Ready")?.status === "True";
+  const problem = certificateProblem(hub);
+  const problems = problem ? [{ labels: { reason: problem.reason }, value: 1 }] : [];
   return (
+    labeledGauge("cluster_os_hub_certificate_problem", "Why the certificate needs attention.", problems) +
     gauge("cluster_os_hub_ready", "Whether JupyterHub responds.", Number(isReady)) +
     gauge("cluster_os_hub_servers", "Notebook servers that are running or starting.", hub.servers ?? 0)
   );

@@ -1,10 +1,12 @@
 import {
+  CERTIFICATE_READY_CONDITION,
   describeDiskProblem,
   findCondition,
   OPERATOR_NAME,
   WORKSPACE_OPERATOR_NAME,
   type ClusterProblem,
   type Condition,
+  type JupyterHubStatus,
   type ServiceStates,
   type SharedFilesystemStatus,
 } from "@cluster-os/api";
@@ -61,7 +63,16 @@ export function judgeServices(observation: ServiceObservation | undefined): {
       message: `${name} is not running, so its reports are out of date`,
     });
   if (services.storage?.state === "ready") problems.push(...storageProblems(observation.services.storage));
+  const certificate = certificateProblem(observation.services.hub);
+  if (certificate) problems.push({ kind: "hub-certificate", message: `JupyterHub: ${certificate.message}` });
   return { services, problems };
+}
+
+/** The hub's certificate expires soon, or cannot be used. Neither affects the condition Ready. */
+export function certificateProblem(hub: JupyterHubStatus | undefined): Condition | undefined {
+  if (findCondition(hub?.conditions, "Ready")?.status === "Unknown") return undefined;
+  const condition = findCondition(hub?.conditions, CERTIFICATE_READY_CONDITION);
+  return condition?.status === "False" || condition?.reason === "ExpiresSoon" ? condition : undefined;
 }
 
 function stateOf(ready: Condition | undefined): NonNullable<ServiceStates["hub"]>["state"] {

@@ -283,7 +283,8 @@ export const CATALOGUE = {
   },
   "jupyterhub-problem": {
     severity: "warning",
-    means: "a release, the certificate or a trial notebook failed, or the release was edited by hand",
+    means:
+      "a release, the certificate or a trial notebook failed, the certificate expires soon, or the release was edited by hand",
     remedy:
       "follow the advice in the message; `cluster-os kubectl describe jupyterhub default` shows the events",
   },

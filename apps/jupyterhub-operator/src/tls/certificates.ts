@@ -72,8 +72,12 @@ function planSite(
       return { site: checked.pair, condition: condition("False", "WrongHostname", problem) };
     }
     const message = `The certificate in ${secret} is valid until ${checked.expiresAt.toISOString()}`;
-    const reason = checked.expiresAt.getTime() - nowMs < WARN_BEFORE_MS ? "ExpiresSoon" : "SiteCertificate";
-    return { site: checked.pair, condition: condition("True", reason, message) };
+    if (checked.expiresAt.getTime() - nowMs < WARN_BEFORE_MS)
+      return {
+        site: checked.pair,
+        condition: condition("True", "ExpiresSoon", `${message}; renew it, and update that Secret`),
+      };
+    return { site: checked.pair, condition: condition("True", "SiteCertificate", message) };
   }
   const last = published?.site;
   const site = last && "pair" in checkSiteCertificate(last, hostname, nowMs) ? last : undefined;

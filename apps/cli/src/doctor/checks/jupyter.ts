@@ -5,7 +5,11 @@ import type { HostFacts } from "../facts.ts";
 export function checkJupyter({ jupyterHub, frontDoorProblems = [] }: HostFacts): readonly Finding[] {
   const ofHub = (jupyterHub?.status?.conditions ?? []).flatMap(({ type, status, reason, message }) => {
     // Drifted is the one condition that is healthy when False.
-    if (status !== (type === "Drifted" ? "True" : "False") && reason !== "OperatorDown") return [];
+    if (
+      status !== (type === "Drifted" ? "True" : "False") &&
+      !["OperatorDown", "ExpiresSoon"].includes(reason)
+    )
+      return [];
     if (type === FRONT_DOOR_READY_CONDITION && frontDoorProblems.length > 0) return [];
     return type === "Ready"
       ? finding("jupyterhub-not-ready", `JupyterHub is not ready: ${message || reason}`)
