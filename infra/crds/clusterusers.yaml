@@ -83,6 +83,14 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r"^[^:,\p{Cc}]*$")
                       message: a full name must be one line without colons or commas
+                email:
+                  description: The address with which the user logs in to JupyterHub if `authenticator.oidc.matchEmail` is set there. An address that several users have logs no one in.
+                  type: string
+                  minLength: 1
+                  maxLength: 254
+                  x-kubernetes-validations:
+                    - rule: self.matches(r"^[a-z0-9.!#$%&'*+/=?^_{|}~-]+@[a-z0-9-]+([.][a-z0-9-]+)+$")
+                      message: an e-mail address must be in lower case and without accents, for example ada@example.org
                 sshKeys:
                   description: Public keys with which the user may log in on any node.
                   x-kubernetes-list-type: set

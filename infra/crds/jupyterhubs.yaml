@@ -124,6 +124,9 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 128
+                        matchEmail:
+                          description: Logs in the ClusterUser whose `email` the provider has verified, and ignores `usernameClaim`.
+                          type: boolean
                         scopes:
                           default:
                             - openid

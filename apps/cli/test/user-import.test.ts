@@ -25,7 +25,7 @@ describe("user import: the file", () => {
     it(`reads ${name}`, () => {
       const { people, problems } = read(file);
       expect(problems).to.deep.equal([]);
-      expect(people.map(({ row: _row, ...person }) => person)).to.deep.equal([
+      expect(people.map(({ row: _row, email: _email, ...person }) => person)).to.deep.equal([
         { name: "ada.lovelace", fullName: "Ada Lovelace", groups: ["team-a"], sshKeys: [KEY] },
         { name: "zoe", fullName: "Zoë Šimek", groups: [], sshKeys: [] },
       ]);
@@ -39,7 +39,6 @@ describe("user import: the file", () => {
     [`${CLASS}bob,"Bob\neve,Eve`, "row 4: a double quote"],
     ['login,note\nbob,"late\neve,"ok"\n', "row 2: a double quote"],
     ["login,name\nada,Lovelace, Ada", "row 2: there are more cells"],
-    [`${CLASS}Total,2`, "row 4: this is a total"],
     [`${CLASS}bob,,sudo`, 'row 4: "sudo" cannot be a group'],
     [`${CLASS}bob,,,"PuTTY-User-Key-File-3: x\nhidden"`, "row 4: cannot use the SSH key"],
     [Buffer.from("login,name\njose,Jos\x8e", "latin1"), "unknown encoding"],

@@ -52,6 +52,7 @@ export interface HubOidc {
   readonly userInfoUrl: string;
   readonly callbackUrl: string;
   readonly usernameClaim: string;
+  readonly matchEmail?: boolean;
   readonly scopes: readonly string[];
 }
 
@@ -92,6 +93,10 @@ export function hubConfig(spec: JupyterHubSpec, site: HubSite): HubConfig {
         callbackUrl: `${jupyterHubUrl(spec)}/hub/oauth_callback`,
         usernameClaim: oidc.usernameClaim,
         scopes: oidc.scopes,
+        ...(oidc.matchEmail === true && {
+          matchEmail: true,
+          scopes: [...new Set([...oidc.scopes, "email"])],
+        }),
       },
     }),
   };

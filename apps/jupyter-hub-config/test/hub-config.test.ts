@@ -42,6 +42,11 @@ describe("the hub's configuration", () => {
       ],
     });
     expectGolden("full", spec);
+    const byEmail = JupyterHubSpec.parse({ authenticator: { oidc: { ...oidc, matchEmail: true } } });
+    expect(hubConfig(byEmail, SITE).oidc).to.deep.include({
+      matchEmail: true,
+      scopes: ["openid", "profile", "email"],
+    });
   });
 
   it("limits a profile without a time limit to the longest time", () => {

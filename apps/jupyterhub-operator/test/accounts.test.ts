@@ -108,6 +108,19 @@ describe("the accounts service, as two replicas on an API server in memory", fun
     return token;
   }
 
+  it("finds the one enabled user with an address", async () => {
+    const find = (name: string) => call("POST /find-by-email", { email: `${name}@example.org` });
+    addUser("u2023", { email: "2023@example.org" });
+    addUser("ada");
+    addUser("off", { email: "off@example.org", disabled: true });
+    addUser("twin1", { email: "twin@example.org", disabled: true });
+    addUser("twin2", { email: "twin@example.org" });
+    expect(JSON.parse((await find("2023")).text)).to.include({ name: "u2023" });
+    for (const [name, status] of Object.entries({ ada: 404, off: 404, twin: 409 }))
+      expect((await find(name)).status, name).to.equal(status);
+    expect(await statusOf("POST /find-by-email", {})).to.equal(400);
+  });
+
   it("names the time zone of most nodes that are Ready", async () => {
     expect((await call("GET /time-zone")).text).to.equal("{}");
     const nodes = ["Etc/UTC True", "Etc/UTC False", "Etc/UTC False", "Asia/Tokyo True", "Asia/Tokyo True"];
@@ -272,12 +285,19 @@ describe("the accounts service, as two replicas on an API server in memory", fun
         setPassword,
         () => putSecret("user-passwords", {}),
         () => fake.world.mergePatch("clusterusers", "ada", { status }, { subresource: "status" }),
+        () => fake.world.mergePatch("clusterusers", "ada", { spec: { email: "ada@example.org" } }),
         () => [fake.world.delete("clusterusers", "ada"), addUser("ada")],
       ]) {
         change();
         stamps.push((await account()).stamp);
       }
-      expect(new Set(stamps).size).to.equal(5);
+      expect(new Set(stamps).size).to.equal(6);
+    });
+
+    it("does not let a user set an address", async () => {
+      const email = "boss@example.org";
+      expect(await changeKeys([key(1)], { email, spec: { email } })).to.equal(200);
+      expect(await statusOf("POST /find-by-email", { email })).to.equal(404);
     });
 
     it("keeps unsigned claims away from a signed address, and still admits older front doors", async () => {

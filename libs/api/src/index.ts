@@ -118,6 +118,7 @@ export {
   directoriesOf,
   DirectoriesSpec,
   DirectoriesStatus,
+  Email,
   encodeSecretJson,
   ENVIRONMENT_AGENT_PATH,
   ENVIRONMENT_CLAIM_ANNOTATION,

@@ -74,6 +74,9 @@ class Accounts:
         response = await self._get(f"/v1/users/{name}") if LOGIN_NAME.fullmatch(name) else None
         return None if response is None else Account.model_validate(response.json())
 
+    async def find_by_email(self, email: str) -> Account:
+        return await self._account("/v1/find-by-email", {"email": email})
+
     async def needs_setup(self) -> bool:
         response = await self._get("/v1/setup")
         return response is not None and response.json().get("needed") is True

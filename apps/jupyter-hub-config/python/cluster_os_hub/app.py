@@ -107,11 +107,11 @@ def hub_settings(cluster: Cluster, environ: Mapping[str, str]) -> Config:
 
 
 def _add_oidc(c: Config, oidc: Oidc, environ: Mapping[str, str]) -> None:
-    from .oidc import OidcAuthenticator
+    from .oidc import EmailAuthenticator, OidcAuthenticator
 
     if not (secret := environ.get("CLUSTER_OS_OIDC_CLIENT_SECRET", "").strip()):
         raise SystemExit("The OIDC client secret is empty. Put it into the Secret's key client-secret.")
-    c.JupyterHub.authenticator_class = OidcAuthenticator
+    c.JupyterHub.authenticator_class = EmailAuthenticator if oidc.match_email else OidcAuthenticator
     c.OidcAuthenticator.login_service = oidc.display_name
     c.OidcAuthenticator.client_id = oidc.client_id
     c.OidcAuthenticator.client_secret = secret

@@ -49,6 +49,7 @@ class Oidc(Model):
     user_info_url: str
     callback_url: str
     username_claim: str
+    match_email: bool = False
     scopes: list[str]
 
 

@@ -13,6 +13,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from urllib.parse import urlsplit
 
+import jwt
 import psutil
 
 HUB_TOKEN = "service-account-token"
@@ -82,6 +83,7 @@ class Accounts(Mock):
     def __init__(self):
         super().__init__()
         self.users = {}
+        self.addresses = {}
         self.links = {}
         self.forms = []
         self.key = 1
@@ -122,6 +124,8 @@ class Accounts(Mock):
                 return 200, self.users[name]
             case "POST", ["users", name, "slurm-token"] if name in self.users:
                 return 200, {"token": self.slurm_token(name)}
+            case "POST", ["find-by-email"] if body["email"] in self.addresses:
+                return 200, self.users[self.addresses[body["email"]]]
             case "GET", ["time-zone"] if self.time_zone:
                 return 200, {"name": self.time_zone}
             case "GET", ["ca.crt"]:
@@ -130,12 +134,23 @@ class Accounts(Mock):
 
 
 class Provider(Mock):
-    claim = ""
+    user_info = id_claims = None
+
+    def settings(self):
+        urls = {"authorizeUrl": "authorize", "tokenUrl": "token", "userInfoUrl": "user"}
+        return {name: f"{self.url}/{path}" for name, path in urls.items()} | {
+            "displayName": "University",
+            "clientId": "hub",
+            "usernameClaim": "preferred_username",
+            "scopes": ["openid"],
+            "callbackUrl": "https://cluster-os.local/hub/oauth_callback",
+        }
 
     def respond(self, method, path, body, headers):
         if path == "/token":
-            return 200, {"access_token": "access", "token_type": "Bearer"}
-        return 200, {"preferred_username": self.claim}
+            id_token = self.id_claims and jwt.encode({"aud": "hub"} | self.id_claims, "key" * 12)
+            return 200, {"access_token": "access", "token_type": "Bearer", "id_token": id_token}
+        return 200, self.user_info
 
 
 class Slurm(Mock):

@@ -60,28 +60,60 @@ def test_the_ca_certificate_needs_no_login(hub):
     assert Browser(hub).open("/hub/ca.crt").text.startswith("-----BEGIN CERTIFICATE-----")
 
 
+def oidc_login(browser):
+    target = browser.open("/hub/oauth_login", allow_redirects=False).headers["Location"]
+    state = parse_qs(urlsplit(target).query)["state"][0]
+    return browser.open("/hub/oauth_callback", params={"code": "code", "state": state})
+
+
+def test_oidc_maps_a_verified_address_to_its_user(tmp_path):
+    provider = Provider()
+    with closing(provider), closing(Hub(tmp_path, oidc=provider.settings() | {"matchEmail": True})) as hub:
+        hub.wait().accounts.add("u2023")
+        hub.accounts.addresses["k2023@example.org"] = "u2023"
+        own, verified = {"email": "K2023@Example.org"}, {"email_verified": True}
+
+        def log_in(user_info, id_claims=None):
+            provider.user_info, provider.id_claims = {"preferred_username": "u2023"} | user_info, id_claims
+            return oidc_login(Browser(hub))
+
+        for claims in [
+            (own | verified,),
+            (own | {"email_verified": "true"},),
+            (own, own | verified),
+            (own, own | {"xms_edov": True}),
+        ]:
+            page = log_in(*claims)
+            assert page.url.endswith("/hub/spawn") and "u2023" in page.text, claims
+        for claims in [
+            (own,),
+            (own | {"email_verified": "false"},),
+            (own | {"email_verified": False}, own | {"xms_edov": True}),
+            (own, own),
+            (own, own | {"xms_edov": False}),
+            (own, own | {"xms_edov": True, "aud": "another-client"}),
+            (own, {"email": "eve@example.org", "xms_edov": True}),
+            ({"email": HOSTILE},),
+        ]:
+            page = log_in(*claims)
+            assert page.status_code == 403 and "has not verified" in page.text, claims
+            assert "<script>alert" not in page.text
+        for email in (None, "\N{KELVIN SIGN}2023@example.org"):
+            assert "no usable e-mail address" in log_in({"email": email} | verified).text
+        for email in ("u2023", "u2023@example.org"):
+            assert "no such user" in log_in({"email": email} | verified).text
+
+
 def test_oidc_admits_only_cluster_users_and_idle_servers_are_culled(tmp_path):
     provider = Provider()
-    oidc = {
-        "displayName": HOSTILE,
-        "clientId": "hub",
-        "usernameClaim": "preferred_username",
-        "scopes": ["openid"],
-    }
-    oidc |= {"authorizeUrl": f"{provider.url}/authorize", "tokenUrl": f"{provider.url}/token"}
-    oidc |= {
-        "userInfoUrl": f"{provider.url}/user",
-        "callbackUrl": "https://cluster-os.local/hub/oauth_callback",
-    }
+    oidc = provider.settings() | {"displayName": HOSTILE}
     with closing(provider), closing(Hub(tmp_path, oidc=oidc, idleTimeoutSeconds=4)) as hub:
         hub.wait().accounts.add("ada", admin=True)
         (hub.homes / "ada").mkdir(parents=True)
 
         def log_in(claim):
-            provider.claim, browser = claim, Browser(hub, claim)
-            target = browser.open("/hub/oauth_login", allow_redirects=False).headers["Location"]
-            state = parse_qs(urlsplit(target).query)["state"][0]
-            return browser, browser.open("/hub/oauth_callback", params={"code": "code", "state": state})
+            provider.user_info, browser = {"preferred_username": claim}, Browser(hub, claim)
+            return browser, oidc_login(browser)
 
         page = Browser(hub).open("/hub/login").text
         assert "&lt;script&gt;alert" in page and "password_input" not in page

@@ -8,10 +8,11 @@ export interface Credentials {
 }
 
 /**
- * Changes when the password is set or deleted, or the user is disabled or added again. The hub then ends the user's
+ * Changes when the password or the address changes, or the user is disabled or added again. The hub then ends the user's
  * sessions. The hash's salt stays secret, so the stamp does not help to guess the password.
  */
 export function stampOf({ user, passwordHash }: Credentials): string {
   const facts = [user.metadata.uid, user.status?.disabledGeneration, passwordHash];
+  if (user.spec?.email !== undefined) facts.push(user.spec.email);
   return createHash("sha256").update(JSON.stringify(facts)).digest("hex");
 }

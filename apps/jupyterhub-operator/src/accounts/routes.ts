@@ -15,6 +15,7 @@ const WithPassword = AddressClaim.extend({ password: z.string() });
 const LoginBody = WithPassword.extend({ name: z.string() });
 const SetupBody = LoginBody.extend({ code: z.string(), fullName: z.string().nullish() });
 const LinkBody = WithPassword.extend({ token: z.string() });
+const EmailBody = z.object({ email: z.string() });
 const NewPasswordBody = WithPassword.extend({ newPassword: z.string() });
 const KeysBody = WithPassword.extend({ add: z.array(z.string()), remove: z.array(z.string()) });
 
@@ -47,6 +48,8 @@ export function accountsRouter(context: AccountsContext, setup: Setup): Router {
         const request = parse(SetupBody, body);
         return currentAccount(await setup.createAdministrator(request, await clientOf(store, request)));
       }
+      case "POST /v1/find-by-email":
+        return currentAccount(await store.userWithEmail(parse(EmailBody, body).email));
       case "GET /v1/users/NAME":
         return currentAccount(await requireUser(name));
       case "POST /v1/users/NAME/password": {

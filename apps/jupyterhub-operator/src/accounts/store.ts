@@ -41,6 +41,18 @@ export class AccountStore {
     return (await this.users()).find((user) => userNameOf(user) === name && isEnabledUser(user));
   }
 
+  /** The API server cannot keep addresses unique. A disabled user counts too, or disabling one would open another's account. */
+  async userWithEmail(email: string): Promise<ClusterUserObject> {
+    const [user, other] = (await this.users()).filter(({ spec }) => spec?.email === email);
+    if (other)
+      throw new Rejection(409, "Several users have your address. Ask an administrator to correct that.");
+    if (user && isEnabledUser(user)) return user;
+    throw new Rejection(
+      404,
+      `This cluster has no enabled user with the address ${email}. Ask an administrator to add you.`,
+    );
+  }
+
   async createUser(user: ClusterUserObject): Promise<void> {
     await this.#client.create(USERS, user, this.#call);
   }

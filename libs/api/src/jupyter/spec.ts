@@ -134,6 +134,12 @@ const Oidc = z.object({
     .max(128)
     .default("preferred_username")
     .describe("Claim that holds the login name of a ClusterUser. Users must not be able to change it."),
+  matchEmail: z
+    .boolean()
+    .optional()
+    .describe(
+      "Logs in the ClusterUser whose `email` the provider has verified, and ignores `usernameClaim`.",
+    ),
   scopes: z
     .array(z.string().min(1).max(128))
     .max(16)

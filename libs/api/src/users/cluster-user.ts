@@ -7,7 +7,7 @@ import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
 import { withRules } from "../resources/rules.ts";
 import { StorageSize } from "../storage/size.ts";
-import { FullName, nameRules, SshKeys, Uid, UserName } from "./fields.ts";
+import { Email, FullName, nameRules, SshKeys, Uid, UserName } from "./fields.ts";
 import { GroupReference, MAX_USER_GROUPS } from "./group-fields.ts";
 
 /** Label of a ClusterUser that Cluster-OS created. Its value is one of {@link USER_SOURCES}. */
@@ -27,6 +27,9 @@ export const ClusterUserSpecSchema = withRules(
       "UID on every node, and GID of the group of the same name. Default: the UID that this name had before, or else an unused one from 10000. Immutable.",
     ),
     fullName: FullName,
+    email: Email.optional().describe(
+      "The address with which the user logs in to JupyterHub if `authenticator.oidc.matchEmail` is set there. An address that several users have logs no one in.",
+    ),
     sshKeys: SshKeys,
     admin: z
       .boolean()

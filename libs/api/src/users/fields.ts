@@ -59,6 +59,12 @@ export const FullName = patternString(
   .optional()
   .describe("Full name of the user.");
 
+export const Email: z.ZodString = patternString(
+  /^[a-z0-9.!#$%&'*+/=?^_{|}~-]+@[a-z0-9-]+([.][a-z0-9-]+)+$/,
+  254,
+  "an e-mail address must be in lower case and without accents, for example ada@example.org",
+);
+
 const SSH_KEY =
   /^(ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp(256|384|521)|sk-ssh-ed25519@openssh\.com|sk-ecdsa-sha2-nistp256@openssh\.com) [A-Za-z0-9+/]{32,}={0,3}( [A-Za-z0-9@._+-]([A-Za-z0-9 @._+-]*[A-Za-z0-9@._+-])?)?$/;
 

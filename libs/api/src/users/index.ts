@@ -4,7 +4,7 @@ export * from "./api-access.ts";
 export * from "./cluster-group.ts";
 export * from "./cluster-user.ts";
 export * from "./feature.ts";
-export { AccountName, FIRST_UID, LAST_UID, UserName } from "./fields.ts";
+export { AccountName, Email, FIRST_UID, LAST_UID, UserName } from "./fields.ts";
 export { GroupName, MAX_GROUPS, MAX_USER_GROUPS } from "./group-fields.ts";
 export * from "./kubeconfig.ts";
 export * from "./ledger.ts";

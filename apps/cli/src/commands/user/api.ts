@@ -66,6 +66,11 @@ export class UserApi {
     await this.#call(`change ${userNameOf(user)}`, (client) => client.patch(USERS, user.metadata, patch));
   }
 
+  async setEmail(user: ClusterUserObject, email: string): Promise<void> {
+    const patch = { spec: { email } };
+    await this.#call(`change ${userNameOf(user)}`, (client) => client.patch(USERS, user.metadata, patch));
+  }
+
   remove(user: ClusterUserObject): Promise<void> {
     return this.#call(`remove ${userNameOf(user)}`, deleting(USERS, user.metadata));
   }

@@ -1,6 +1,7 @@
 import {
   ClusterUserSpecSchema,
   clusterUserObject,
+  Email,
   jupyterHubUrl,
   LAST_UID,
   UserName,
@@ -31,6 +32,7 @@ const add: Command = command({
     "--ssh-key FILE...": "the public keys in FILE, in OpenSSH, PuTTY or PEM format",
     "--admin": "allow sudo with the password, and SSH as root with the keys",
     "--full-name TEXT": "the person's name",
+    "--email ADDRESS": "the address for logins through OpenID Connect",
     "--uid N": "a UID from 1000 to 59999 (default: an unused one from 10000)",
     "--home-quota SIZE": "the size limit of the shared home, for example 50Gi",
     "--ask-password": "ask for a password",
@@ -44,6 +46,7 @@ const add: Command = command({
     const spec = ClusterUserSpecSchema.safeParse({
       uid: flags.uid === undefined ? undefined : parseWhole(flags.uid, "--uid", 1000, LAST_UID),
       fullName: flags["full-name"],
+      email: flags.email?.toLowerCase(),
       sshKeys: sshKeys.length > 0 ? sshKeys : undefined,
       admin: flags.admin,
       homeQuota: flags["home-quota"],
@@ -58,6 +61,7 @@ const add: Command = command({
       throw new CommandError(`the user ${name} already exists`, {
         hint: `${context.program} kubectl edit clusteruser ${clusterUserObject(name, {}).metadata.name}`,
       });
+    await requireUnusedEmail(api, spec.data.email, name);
     const from = flags["ask-password"] ? "prompt" : flags["password-stdin"] && "stdin";
     const hash = from ? await readPasswordHash(from, context.stdin(), context.stderr) : undefined;
     const hub = hash === undefined ? await api.jupyterHub() : undefined;
@@ -141,6 +145,22 @@ const passwd: Command = command({
   },
 });
 
+const email: Command = command({
+  summary: "set the address for logins through OpenID Connect",
+  args: "NAME ADDRESS",
+  flags: OUTPUT,
+  example: "ada ada@example.org",
+  async run({ args: [name, written], print }, context) {
+    const { data: address, error } = Email.safeParse(written.toLowerCase());
+    if (address === undefined) throw new UsageError(error.issues.at(-1)?.message);
+    const api = await UserApi.open(context);
+    const user = await requireUser(api, name, context);
+    await requireUnusedEmail(api, address, name);
+    await api.setEmail(user, address);
+    print({ ...viewOf(user), email: address }, `The address of ${name} is ${address}`);
+  },
+});
+
 const link: Command = command({
   summary: "print a one-time link at which the user sets a password; needs JupyterHub",
   args: "NAME",
@@ -178,6 +198,7 @@ export const SUBCOMMANDS: Readonly<Record<string, Command>> = {
   enable: setDisabled(false, "allow logins again"),
   remove,
   passwd,
+  email,
   link,
   "setup-code": setupCode,
 };
@@ -193,6 +214,12 @@ export async function requireUser(
   throw new CommandError(`there is no user ${name}${meant === undefined ? "" : `; did you mean ${meant}?`}`, {
     hint: `${program} user list`,
   });
+}
+
+async function requireUnusedEmail(api: UserApi, address: string | undefined, name: string): Promise<void> {
+  if (address === undefined) return;
+  const other = (await api.list()).find((user) => user.spec?.email === address && userNameOf(user) !== name);
+  if (other) throw new CommandError(`the user ${userNameOf(other)} already has the address ${address}`);
 }
 
 /** Waits until the user's state is `goal`. Without a goal, returns the user as it is. */

@@ -6,6 +6,7 @@ export interface UserView {
   readonly name: string;
   readonly uid?: number | undefined;
   readonly fullName?: string | undefined;
+  readonly email?: string | undefined;
   readonly isAdmin: boolean;
   readonly isDisabled: boolean;
   readonly sshKeys: readonly string[];
@@ -28,6 +29,7 @@ export function viewOf(user: ClusterUserObject): UserView {
     name: userNameOf(user),
     uid: status.uid,
     fullName: spec.fullName,
+    ...(spec.email !== undefined && { email: spec.email }),
     isAdmin: spec.admin === true,
     isDisabled: spec.disabled === true,
     sshKeys: spec.sshKeys ?? [],

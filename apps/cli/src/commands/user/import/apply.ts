@@ -47,7 +47,7 @@ export async function applyPlan(
 ): Promise<readonly ClusterUserObject[]> {
   for (const group of plan.newGroups) await groups.create(group);
   for (const { person, existing, joins } of plan.steps) {
-    const { name, fullName, sshKeys } = person;
+    const { name, fullName, email, sshKeys } = person;
     if (existing) {
       for (const group of joins) await groups.setMember(group, existing, true);
       continue;
@@ -56,6 +56,7 @@ export async function applyPlan(
     if (state.withPassword.has(name) && !(await api.find(name))) await api.setPassword(name, undefined);
     const spec = {
       fullName,
+      ...(email !== undefined && { email }),
       ...(sshKeys.length > 0 && { sshKeys: [...sshKeys] }),
       ...(joins.length > 0 && { groups: [...joins] }),
     };

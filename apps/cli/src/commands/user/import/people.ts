@@ -1,6 +1,7 @@
 /** Reads the people in a CSV file. */
-import { GroupName, UserName } from "@cluster-os/api";
+import { Email, GroupName, UserName } from "@cluster-os/api";
 import { FULL_NAME, LOGIN_NAME, MAX_FULL_NAME_LENGTH, plainText, readPublicKeys } from "@cluster-os/config";
+import { isPerson } from "./placeholders.ts";
 import { readSheet, type Column, type Row, type Sheet } from "./sheet.ts";
 
 export const MAX_PEOPLE = 500;
@@ -8,10 +9,16 @@ export const MAX_PEOPLE = 500;
 /** What names in other 8-bit encodings look like when they are read as Windows-1252. */
 const MISREAD = /[^\p{L}\p{ASCII}‘’“”–]|\p{Ll}(?![A-Z])\p{Lu}|\P{ASCII}{4}/u;
 
+/** Also matches "Ada <ada+class@example.org>". */
+const ADDRESS = /^(?:[^<@]*<)?(?:mailto:)?(([^\s@<+]+)(?:\+[^\s@]*)?@[\p{L}\d.-]+)>?$/u;
+
 export interface Person {
   readonly row: number;
   readonly name: string;
   readonly fullName: string | undefined;
+  readonly email?: string;
+  /** What the file has, if that is not a valid user name. */
+  readonly writtenName?: string;
   readonly sshKeys: readonly string[];
   readonly groups: readonly string[];
 }
@@ -31,8 +38,10 @@ export function readPeople(bytes: Uint8Array): Roster {
     ...read,
     columns: read.columns.map((column) => (column === "name" ? meaningOfName(read) : column)),
   };
-  const rows = sheet.rows.filter(({ cells }) => !/^(# |```)/.test(cells[0] ?? ""));
-  if (rows.length === 0) return failed("there are no rows below the header; write a row for each person");
+  const filled = sheet.rows.filter(({ cells }) => !/^(# |```)/.test(cells[0] ?? ""));
+  const rows = filled.filter((row) => isPerson(row, sheet));
+  const skipped = filled.filter((row) => !rows.includes(row));
+  if (rows.length === 0) return failed("there are no people below the header; write a row for each person");
   if (rows.length > MAX_PEOPLE) return failed(`the file has more than ${MAX_PEOPLE} people; split it`);
   const people: Person[] = [];
   const problems: string[] = [];
@@ -42,7 +51,15 @@ export function readPeople(bytes: Uint8Array): Roster {
     else people.push(person);
   }
   const ignored = sheet.header.cells.filter((cell, at) => cell !== "" && sheet.columns[at] === undefined);
+  const renamed = people.flatMap(({ name, writtenName }) =>
+    writtenName ? `${quote(writtenName)} is ${name}` : [],
+  );
   const notes = [
+    ...skipped.map(
+      ({ number, cells }) =>
+        `Skipped row ${number}, which is not a person: ${quote(cells.find(Boolean) ?? "")}`,
+    ),
+    ...(renamed.length > 0 ? [`Changed into valid user names: ${renamed.join(", ")}`] : []),
     ...(ignored.length > 0 ? [`Ignored columns: ${ignored.map(quote).join(", ")}`] : []),
     ...(sheet.isUnicode ? [] : ["The file was read as Windows-1252; check the accents in the full names."]),
   ];
@@ -63,8 +80,6 @@ function shapeProblem({ cells, hasBadQuote }: Row, { columns }: Sheet): string |
   if (hasBadQuote) return "a double quote is not closed at the end of its cell; close it or remove it";
   if (cells.slice(columns.length).some(Boolean))
     return "there are more cells than in the header; put double quotes around a cell that contains the separator";
-  if (/^((grand |sub)?totals?|sum|count):?$/i.test(cells.find(Boolean) ?? ""))
-    return "this is a total, not a person; delete the row";
   return undefined;
 }
 
@@ -76,14 +91,21 @@ function readPerson(
 ): Person | string {
   const cell = (column: Column): string =>
     (cells[columns.indexOf(column)] ?? "").replace(/^(\p{Pd}|#?n\/a)$/iu, "");
-  const written = plainText(cell("userName")) || localPart(cell("email"));
+  // Brightspace puts # before a user name.
+  const login = plainText(cell("userName")).replace(/^#/, "");
+  const written = login || localPart(cell("email"));
   if (!written) return "there is neither a user name nor one e-mail address; fill one in, or delete the row";
-  const name = (localPart(written) ?? written).toLowerCase();
+  const given = (localPart(written) ?? written).toLowerCase();
+  // Another name that is invalid may be a mistake, such as a number that a spreadsheet has rounded.
+  const name = written !== login || localPart(login) || /^\d[\w-]*$/.test(given) ? validName(given) : given;
   const rule = UserName.safeParse(name).error?.issues.at(-1)?.message;
   if (rule !== undefined)
     return `${quote(written)} cannot be used: ${rule}; write a name in a column "user name"`;
   const twin = earlier.find((person) => person.name === name);
   if (twin) return `${name} is also in row ${twin.row}; delete one row, or give it another user name`;
+  const email = addressOf(cell("email")) ?? addressOf(login);
+  const sharer = earlier.find((person) => email !== undefined && person.email === email);
+  if (sharer) return `${email} is also in row ${sharer.row}; give each person their own address, or none`;
   const fullName = withoutCommas(
     cell("fullName") || `${cell("firstName")} ${cell("lastName")}`.replaceAll(",", " "),
   );
@@ -98,8 +120,16 @@ function readPerson(
     .split(/[,;|\n]/)
     .map((group) => plainText(group).toLowerCase().replaceAll(/\s+/g, "-"))
     .filter(Boolean);
+  const optional = { ...(email !== undefined && { email }), ...(name !== given && { writtenName: given }) };
   return (
-    groupsProblem(groups) ?? { row: number, name, fullName: fullName || undefined, sshKeys: keys, groups }
+    groupsProblem(groups) ?? {
+      row: number,
+      name,
+      fullName: fullName || undefined,
+      ...optional,
+      sshKeys: keys,
+      groups,
+    }
   );
 }
 
@@ -111,9 +141,23 @@ export function groupsProblem(groups: readonly string[]): string | undefined {
   return undefined;
 }
 
-/** Also reads "Ada <ada+class@example.org>". */
-function localPart(address: string): string | undefined {
-  return /^(?:[^<@]*<)?(?:mailto:)?([^\s@<+]+)(?:\+[^\s@]*)?@[\p{L}\d.-]+>?$/u.exec(plainText(address))?.[1];
+function localPart(text: string): string | undefined {
+  return ADDRESS.exec(plainText(text))?.[2];
+}
+
+/** Undefined unless a ClusterUser can store it. */
+function addressOf(text: string): string | undefined {
+  return Email.safeParse(ADDRESS.exec(plainText(text))?.[1]?.toLowerCase()).data;
+}
+
+/** For example u20231234 for a student number, and obrien for o'brien. Other invalid names stay as they are. */
+function validName(name: string): string {
+  const kept = name.normalize("NFD").replaceAll(/[\p{M}'’]/gu, "");
+  const valid = kept
+    .replace(/^(?=\d)/, "u")
+    .slice(0, 31)
+    .replace(/\.+$/, "");
+  return LOGIN_NAME.test(valid) ? valid : name;
 }
 
 /** An account's full name cannot contain a comma. "Lovelace, Ada" becomes "Ada Lovelace". */

@@ -96,12 +96,17 @@ function conflictOf(
   taken: readonly string[],
   state: ClusterState,
 ): string | undefined {
-  const { name, fullName = "" } = person;
+  const { name, fullName = "", email } = person;
   const { fullName: present = "", groups = [] } = existing?.spec ?? {};
   if (!existing && (state.groups.has(name) || state.usedNames.has(groupLedgerName(name))))
     return `a group has or had the name ${name}; choose another user name`;
   if (!isPartOf(fullName, present) && !isPartOf(present, fullName))
     return `the user ${name} exists as "${present}"; choose another user name or, for the same person, write that full name`;
+  const owner = state.users.find(({ spec }) => email !== undefined && spec?.email === email);
+  if (owner && userNameOf(owner) !== name)
+    return `the user ${userNameOf(owner)} has the address ${email}; write that user name, or another address`;
+  if (email !== undefined && (existing?.spec?.email ?? email) !== email)
+    return `the user ${name} exists with another address; choose another user name or, for the same person, run \`user email\` first`;
   if (groups.length + joins.length > MAX_USER_GROUPS)
     return `${name} would be in more than ${MAX_USER_GROUPS} groups; name fewer`;
   const group = joins.find((joined) => taken.includes(joined));

@@ -70,7 +70,9 @@ export function readSheet(bytes: Uint8Array): Sheet | string {
   return { header, columns, rows, isUnicode: encodingOf(bytes) !== "windows-1252" };
 }
 
-function columnOf(heading: string): Column | undefined {
+function columnOf(heading: string, _at: number, headings: readonly string[]): Column | undefined {
+  // Canvas puts an ID after the name of an assignment, which may be "Group" or "Email".
+  if (/\(\d+\)$/.test(heading) && headings.includes("SIS Login ID")) return undefined;
   const letters = heading.toLowerCase().replaceAll(/\([^()]*\)|[\s"“”'*#:._\p{Pd}]/gu, "");
   return (Object.keys(HEADINGS) as Column[]).find((column) => HEADINGS[column].test(letters));
 }

@@ -23,6 +23,9 @@ export function renderPlan({ steps, newGroups, restored }: Plan, hasHub: boolean
         existing && person.sshKeys.some((key) => !existing.spec?.sshKeys?.includes(key)),
     )
     .map(({ person }) => person.name);
+  const withoutEmail = steps
+    .filter(({ person, existing }) => existing && person.email && !existing.spec?.email)
+    .map(({ person }) => person.name);
   const list = (title: string, names: readonly string[]): string =>
     names.length > 0 ? `${title}: ${names.join(", ")}\n` : "";
   return [
@@ -31,6 +34,7 @@ export function renderPlan({ steps, newGroups, restored }: Plan, hasHub: boolean
     list("New groups", newGroups),
     list("Removed names that get their old files back", restored),
     list("Existing users who do not get the file's SSH keys", withOtherKeys),
+    list("Existing users who get the file's address only with `user email`", withoutEmail),
   ].join("");
 }
 
@@ -49,10 +53,11 @@ export function renderLinks({ steps }: Plan, links: ReadonlyMap<string, IssuedLi
 
 /** The output of `cluster-os user import -o json`. */
 export function importView({ steps, newGroups }: Plan, links?: ReadonlyMap<string, IssuedLink>): object {
-  const users = steps.map(({ person: { row, name, fullName }, action, joins }) => ({
+  const users = steps.map(({ person: { row, name, fullName, email }, action, joins }) => ({
     row,
     name,
     fullName,
+    email,
     action,
     joins,
     ...links?.get(name),
