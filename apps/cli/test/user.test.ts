@@ -38,6 +38,7 @@ describe("user: input", function () {
     "user add ada --uid 0": "--uid must be",
     "user add ada --home-quota 5": "for example 50Gi",
     "user add ada --full-name a:b": "without colons",
+    "user email ada ada": "for example ada@example.org",
     "user add ada --password secret": "unknown option",
     "user passwd ada secret": "unexpected argument",
   })) {
@@ -250,6 +251,14 @@ describe("user: with a real API server", function () {
     expect(link?.digest).to.equal(linkDigest(/#(\S+)/.exec(printed)?.[1] ?? ""));
     expect(linked(await run(`${line} --new-links`, file))).to.deep.equal(["emmy.noether"]);
     expect(await secret("user-passwords")).to.deep.equal(passwords);
+  });
+
+  it("gives an address to only one user", async () => {
+    for (const line of ["email eve Lise@example.org", "add twin --email lise@example.org"])
+      expect(await failure(run(line))).to.include("the user lise already has the address");
+    await run("email eve Eve.O'Neil@example.org");
+    const stored = await api.kubectl(["get", "clusteruser", "eve", "-o", "jsonpath={.spec.email}"]);
+    expect(stored.stdout).to.equal("eve.o'neil@example.org");
   });
 
   it("imports a removed name only after confirmation, and waits for the account", async () => {

@@ -164,6 +164,7 @@ describe("users' access to Kubernetes, on a real API server", function () {
       "endpointslices",
       "clusterusers",
     ].map((resource) => `create ${resource} -n user-ada`),
+    "patch clusterusers/ada",
     "patch namespaces/user-ada -n user-ada",
     "patch services --subresource=status -n user-ada",
     "get secrets -n cluster-os",

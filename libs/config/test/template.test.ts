@@ -26,6 +26,7 @@ describe("the config file template", () => {
         "vlan",
         "staticRoutes",
         "expect",
+        "timeZone",
       );
       expect(all).to.deep.include({ sshKeys: [ED25519], install: { erase: "ask" } });
     });

@@ -20,6 +20,8 @@ describe("timeZone in the config file", () => {
     Berlin: "did you mean Europe/Berlin?",
     "America/New York": "did you mean America/New_York?",
     "Asia/KOLKATA": "not a known time zone",
+    "Etc/Utc": "not a known time zone",
+    "Us/Eastern": "not a known time zone",
     EST: "timedatectl list-timezones",
     "UTC+1": "timedatectl list-timezones",
     "../../../etc/shadow": "timedatectl list-timezones",

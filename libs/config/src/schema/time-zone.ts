@@ -6,7 +6,7 @@ export const TIME_ZONE: RegExp = /^(UTC|[A-Z][A-Za-z]+([/][A-Z][A-Za-z0-9_+-]*){
 export const TIME_ZONE_RULE = "a name from `timedatectl list-timezones`, such as Europe/Berlin, or UTC";
 
 /** Intl lists one name for each zone. It accepts the others in any case, but the API server and the nodes do not. */
-const OTHER_NAME = /^(UTC|Etc\/(UTC|GMT([+-]\d+)?)|(US|[A-Z][a-z]+)(\/[A-Z][a-z]+(_[A-Z][a-z]+)*)+)$/;
+const OTHER_NAME = /^(UTC|Etc\/(UTC|GMT([+-]\d+)?)|(US|[A-Z][a-z]{3,})(\/[A-Z][a-z]+(_[A-Z][a-z]+)*)+)$/;
 
 export const ConfigTimeZone: ReturnType<typeof checkedString> = checkedString((name) => {
   const listed = Intl.supportedValuesOf("timeZone");

@@ -72,7 +72,7 @@ export function readSheet(bytes: Uint8Array): Sheet | string {
 
 function columnOf(heading: string, _at: number, headings: readonly string[]): Column | undefined {
   // Canvas puts an ID after the name of an assignment, which may be "Group" or "Email".
-  if (/\(\d+\)$/.test(heading) && headings.includes("SIS Login ID")) return undefined;
+  if (/\(\d+\)$/.test(heading) && headings.some((one) => /^sis.?login/i.test(one))) return undefined;
   const letters = heading.toLowerCase().replaceAll(/\([^()]*\)|[\s"“”'*#:._\p{Pd}]/gu, "");
   return (Object.keys(HEADINGS) as Column[]).find((column) => HEADINGS[column].test(letters));
 }
