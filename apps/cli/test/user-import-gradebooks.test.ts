@@ -92,6 +92,7 @@ describe("user import: gradebooks", () => {
   it("skips a total, but no person", () => {
     const names = (...lines: string[]): string[] => read(...lines).people.map(({ name }) => name);
     expect(names("login,name", "test,Test Student", "Total,1")).to.deep.equal(["test"]);
+    expect(read("login,nom", ",Dupont").problems.join()).to.include("row 2: there is neither");
     expect(names("login,quiz,name", ",10,Points Possible", "2023,9,Sum")).to.deep.equal(["u2023"]);
     expect(read("Surname,First name,Email", "Date,Ken,").problems.join()).to.include(
       "row 2: there is neither",

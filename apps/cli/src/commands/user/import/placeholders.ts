@@ -13,12 +13,13 @@ export function isPerson({ cells, hasBadQuote }: Row, { header, columns }: Sheet
   if (hasBadQuote) return true;
   const first = cells.find(Boolean) ?? "";
   const used = cells.filter((cell, at) => cell !== "" && columns[at] !== undefined);
-  // Such as Canvas's row of posting policies.
-  if (used.length === 0 && cells[0] === "") return false;
+  const isExport = (): boolean => header.cells.some((cell) => EXPORT_HEADING.test(cell));
+  // Such as Canvas's row of posting policies. Elsewhere, an ignored column may hold a person's name.
+  if (used.length === 0 && isExport()) return false;
   // Sum and Date are also surnames, so a label must be the only word.
   const [label = first, other] = used.filter((cell) => /\p{L}/u.test(cell));
   if (LABEL.test(label) && other === undefined && (label === first || used.length === 1)) return false;
   if (TEST_LOGIN.test(cells[columns.indexOf("userName")] ?? "")) return false;
   const name = cells.filter((_, at) => /^(full|first|last)Name$/.test(columns[at] ?? "")).join(" ");
-  return !(TEST_NAME.test(name) && header.cells.some((cell) => EXPORT_HEADING.test(cell)));
+  return !(TEST_NAME.test(name) && isExport());
 }

@@ -51,7 +51,7 @@ export function readSheet(bytes: Uint8Array): Sheet | string {
   if (end === 0) return "the file is empty; write a header row, and a row for each person";
   const [best] = SEPARATORS.flatMap((separator) => {
     const all = readRows(lines.slice(0, end).join("\n"), separator);
-    return all.slice(0, HEADER_ROWS).map((header) => ({ all, header, columns: header.cells.map(columnOf) }));
+    return all.slice(0, HEADER_ROWS).map((header) => ({ all, header, columns: columnsOf(header) }));
   })
     .filter(({ columns }) => (["userName", "email", "name"] as const).some((name) => columns.includes(name)))
     .sort(
@@ -70,9 +70,13 @@ export function readSheet(bytes: Uint8Array): Sheet | string {
   return { header, columns, rows, isUnicode: encodingOf(bytes) !== "windows-1252" };
 }
 
-function columnOf(heading: string, _at: number, headings: readonly string[]): Column | undefined {
-  // Canvas puts an ID after the name of an assignment, which may be "Group" or "Email".
-  if (/\(\d+\)$/.test(heading) && headings.some((one) => /^sis.?login/i.test(one))) return undefined;
+/** Canvas puts an ID after the name of an assignment, which may be "Group" or "Email". */
+function columnsOf({ cells }: Row): readonly (Column | undefined)[] {
+  const isCanvas = cells.some((heading) => /^sis.?login/i.test(heading));
+  return cells.map((heading) => (isCanvas && /\(\d+\)$/.test(heading) ? undefined : columnOf(heading)));
+}
+
+function columnOf(heading: string): Column | undefined {
   const letters = heading.toLowerCase().replaceAll(/\([^()]*\)|[\s"“”'*#:._\p{Pd}]/gu, "");
   return (Object.keys(HEADINGS) as Column[]).find((column) => HEADINGS[column].test(letters));
 }
