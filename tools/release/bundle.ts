@@ -4,10 +4,12 @@
  *
  *     [SIGNING_KEY=FILE] node tools/release/bundle.ts OUT.bundle PACKAGE.deb...
  */
-import { mkdir, mkdtemp, readdir, rm, stat, symlink, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, mkdtempDisposable, readdir, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { execa } from "execa";
+import { debianComponents, type Component } from "../licenses/components.ts";
+import { dependenciesOf, downloadNewDependencies, isNew } from "./dependencies.ts";
 import { ReleaseError } from "./error.ts";
 import { digestOf } from "./files.ts";
 import { fingerprintOf, sign } from "./sign.ts";
@@ -28,19 +30,21 @@ interface Package {
   readonly control: string;
 }
 
-export async function writeBundle(out: string, debs: readonly string[], signingKey?: string): Promise<void> {
+/** Adds the new dependencies that `debs` lack, which needs a Debian mirror, and returns them. */
+export async function writeBundle(
+  out: string,
+  debs: readonly string[],
+  signingKey?: string,
+): Promise<readonly Component[]> {
   const directory = await mkdtemp(join(tmpdir(), "cluster-os-bundle-"));
+  await using downloads = await mkdtempDisposable(join(tmpdir(), "cluster-os-dependencies-"));
   try {
-    let bytes = 0;
-    for (const deb of debs) bytes += (await stat(deb)).size;
-    if (bytes > MAX_PACKAGE_BYTES)
-      throw new ReleaseError(
-        `The packages have ${Math.ceil(bytes / 2 ** 20)} MiB, but nodes cannot transfer a bundle of 2 GiB. ` +
-          "Leave out Debian's packages (DEBIAN=1): nodes can get them with cluster-os upgrade --debian.",
-      );
-    const described: Package[] = [];
-    for (const deb of debs) described.push(await describePackage(deb));
-    const { version, lists } = byArchitecture(described);
+    await requireTransferable(debs);
+    const given: Package[] = [];
+    for (const deb of debs) given.push(await describePackage(deb));
+    const added = await missingDependencies(given, downloads.path);
+    await requireTransferable([...given, ...added].map(({ file }) => file));
+    const { version, lists } = byArchitecture([...given, ...added]);
     const entries = [...lists].map(([name, list]) => [name, list.map(manifestEntry)] as const);
     const { [BASE_ARCHITECTURE]: packages = [], ...others } = Object.fromEntries(entries);
     const manifest = {
@@ -49,6 +53,7 @@ export async function writeBundle(out: string, debs: readonly string[], signingK
       version,
       upgradesFrom: upgradesFrom(version),
       suite: "trixie",
+      ...(added.length > 0 && given.every(isOwn) && { hasOnlyDependencies: true }),
       packages,
       ...(Object.keys(others).length > 0 && { architectures: others }),
     };
@@ -68,9 +73,41 @@ export async function writeBundle(out: string, debs: readonly string[], signingK
     await execa({
       cwd: directory,
     })`tar --create --dereference --hard-dereference --owner=0 --group=0 --mode=644 --mtime=@1 --force-local --file=${resolve(out)} ${members}`;
+    return added.flatMap(({ control }) =>
+      debianComponents(`Status: install ok installed\n${control}`, "debian-13"),
+    );
   } finally {
     await rm(directory, { recursive: true });
   }
+}
+
+async function requireTransferable(debs: readonly string[]): Promise<void> {
+  let bytes = 0;
+  for (const deb of debs) bytes += (await stat(deb)).size;
+  if (bytes > MAX_PACKAGE_BYTES)
+    throw new ReleaseError(
+      `The packages have ${Math.ceil(bytes / 2 ** 20)} MiB, but nodes cannot transfer a bundle of 2 GiB. ` +
+        "Leave out Debian's packages (DEBIAN=1): nodes can get them with cluster-os upgrade --debian.",
+    );
+}
+
+const isOwn = ({ name }: Package): boolean => name.startsWith("cluster-os");
+
+async function missingDependencies(given: readonly Package[], scratch: string): Promise<Package[]> {
+  const added = new Map<string, Package>();
+  for (const [architecture, list] of byArchitecture(given).lists) {
+    const dependencies = list.filter(isOwn).flatMap(({ control }) => dependenciesOf(control));
+    if (!dependencies.some(isNew)) continue;
+    for (const file of await downloadNewDependencies(
+      dependencies,
+      architecture,
+      join(scratch, architecture),
+    )) {
+      const one = await describePackage(file);
+      if (!list.some(({ name }) => name === one.name)) added.set(`${one.name}:${one.architecture}`, one);
+    }
+  }
+  return [...added.values()];
 }
 
 /**

@@ -171,12 +171,12 @@ function addBundle(
         await downloadDebianUpdates(repository, architecture, disk.components, join(scratch, architecture)),
       );
     const includes = variants.flatMap(({ debs }) => debs.map(({ file }) => file));
-    await writeBundle(
+    const added = await writeBundle(
       join(draft, name),
       [...includes.map((file) => join(draft, file)), ...updates.flatMap(({ debs }) => debs)],
       signingKey,
     );
-    return { name, components: updates.flatMap(({ components }) => components), includes };
+    return { name, components: [...added, ...updates.flatMap(({ components }) => components)], includes };
   });
 }
 

@@ -16,6 +16,7 @@ import {
   itKeepsDataAndWork,
   itRunsNewWork,
 } from "./feature-cluster.ts";
+import { expectOnlyDependenciesAdded, removeNewPackages } from "./new-dependencies.ts";
 import { Project } from "./project.ts";
 import { expectInstalled, followingServer } from "./released-cluster.ts";
 import { Rollout } from "./rollout.ts";
@@ -44,6 +45,7 @@ describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every fea
     // Without a cache, the build compiles Kubernetes.
     this.timeout(150 * MINUTE_MS);
     await cluster.bootWithData(LAST_RELEASE);
+    await Promise.all(cluster.machines.map(removeNewPackages));
     const { path } = backupTarget.use(await mkdtempDisposable(join(tmpdir(), "cluster-os-backups-")));
     await setUpBackups(cluster.first.machine, backupTarget.use(await serveSftp(lab, path)));
     await earlier.create(cluster.nodes);
@@ -84,6 +86,8 @@ describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every fea
       await cluster.eventually("the adoption", () => cluster.first.machine.run(isAdopted));
       await expectInstallerOffered(cluster.machines);
     });
+    it("the bundle has brought the new dependencies, and no recommended tool", () =>
+      Promise.all(cluster.machines.map(expectOnlyDependenciesAdded)));
     itRunsNewWork(cluster);
     it("the new version stores a group, loans, a snapshot and a backup", () => later.create(cluster.nodes));
   });

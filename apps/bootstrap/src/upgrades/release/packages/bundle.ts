@@ -27,6 +27,8 @@ const StoredManifest = z.object({
   upgradesFrom: Version,
   /** The VERSION_CODENAME of the system that its Debian packages are for. */
   suite: z.string(),
+  /** Set if its Debian packages are new dependencies, and not updates. */
+  hasOnlyDependencies: z.boolean().optional(),
   /** The packages for amd64, as the members NAME.deb. */
   packages: z.array(Package),
   /** Those for other architectures, as the members ARCHITECTURE/NAME.deb. Release 0.1.0 ignores them. */

@@ -111,7 +111,7 @@ async function fromBundle(
   // A node that joins later with the bundle's version needs nothing from it.
   if (manifest.packages.length === 0 && (debian || version !== current))
     throw lacksArchitecture(manifest.architecture, "this node");
-  if (debian && manifest.packages.every(isOwn))
+  if (debian && (manifest.hasOnlyDependencies || manifest.packages.every(isOwn)))
     throw new Error(
       "the bundle has no Debian updates; leave out --debian, or use a bundle built with DEBIAN=1",
     );
