@@ -9,6 +9,7 @@ import { HOST_PROGRAMS } from "./bundle.ts";
 import { renderManifests } from "./chart.ts";
 import { compileReservePorts } from "./compile.ts";
 import { stageCompletions, stageManual } from "./completion.ts";
+import { linkFallbackLocales } from "./locales.ts";
 import { stageNetworkDefaults } from "./network-defaults.ts";
 import { entryOf, packagesOfKind, type PackageName } from "./packages.ts";
 import * as parts from "./parts.ts";
@@ -61,6 +62,7 @@ export async function stageClusterOs(root: string, bundled: Bundled, version: st
   const dashboards = (await readdir(join(monitoring, "dashboards"))).map((name) => `dashboards/${name}`);
   for (const file of ["alerts.yaml", ...dashboards])
     await install(join(monitoring, file), join(root, "usr/share/cluster-os/monitoring", file), 0o644);
+  await linkFallbackLocales(root);
   await mkdir(join(root, "etc/cluster-os"), { recursive: true });
   const image = await parts.operatorsImage(bundled.pod, version);
   await install(image.file, join(root, LIB, "pod-images", basename(image.file)), 0o644);
