@@ -5,6 +5,7 @@ import { execa } from "execa";
 import { HOST, TARGET, type Architecture } from "../architecture/index.ts";
 import { CACHE, REPOSITORY } from "../deb/args.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
+import { FALLBACK_LOCALES, linkFallbackLocales } from "../deb/locales.ts";
 
 /** Where nodes have the server tree, and where pods mount it. */
 export const SERVER_TREE = "/usr/lib/cluster-os/jupyter";
@@ -69,7 +70,7 @@ const EMPTIED = [
 
 export async function debianRootKey(): Promise<string> {
   return keyOf(
-    JSON.stringify([PACKAGES, DRIVERS, HOST_FILES, EMPTIED, SERVER_TREE]),
+    JSON.stringify([PACKAGES, DRIVERS, HOST_FILES, EMPTIED, FALLBACK_LOCALES, SERVER_TREE]),
     await keyOfFiles(BUILDER),
   );
 }
@@ -92,6 +93,7 @@ export async function debianRoot(architecture: Architecture = TARGET): Promise<s
           await rm(join(root, path, name), { recursive: true });
       }
       await writeFile(join(root, "etc/hosts"), "127.0.0.1 localhost\n::1 localhost\n");
+      await linkFallbackLocales(root);
       await mkdir(join(root, SERVER_TREE), { recursive: true });
     },
   );

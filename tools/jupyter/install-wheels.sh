@@ -27,6 +27,9 @@ pip=(/usr/share/python-wheels/pip-*.whl)
 "$prefix/bin/python" "${pip[0]}/pip" uninstall --quiet --yes --root-user-action=ignore rfc3987-syntax lark
 "$prefix/bin/python" "${pip[0]}/pip" check --no-cache-dir
 
+# nbconvert's own PDF exporter needs TeX. Of two entry points with one name, either could win.
+sed -i 's/^pdf = .*/pdf = cluster_os_hub.pdf:PDFExporter/' "$prefix"/lib/python3.13/site-packages/nbconvert-*.dist-info/entry_points.txt
+
 # The default kernel's Python. Its bin comes first in PATH, where an activate script would take over `source activate NAME`.
 python3.13 -m venv --without-pip --without-scm-ignore-files --system-site-packages "$prefix/kernel"
 rm "$prefix"/kernel/bin/[aA]ctivate*

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
@@ -47,10 +47,33 @@ describe("the default kernel in the notebook image", function () {
   });
 
   it("has the everyday tools", async () => {
-    const script = `type nano rsync ssh unzip vi wget >&2; git init -q one
+    const script = `type file nano rsync screen ssh strace unzip vi vim wget zip zsh >&2; git init -q one
       git -C one -c user.name=Ada -c user.email=ada@example.org commit -q --allow-empty -m first
       git clone -q one two; git -C two log --format=%s`;
     expect(await shell(script)).to.equal("first");
+  });
+
+  it("has the system libraries of manylinux wheels, without Mesa", async () => {
+    const libraries =
+      "EGL.so.1 GL.so.1 ICE.so.6 SM.so.6 Xext.so.6 Xrender.so.1 atomic.so.1 gomp.so.1 gthread-2.0.so.0";
+    const load = `python -c 'import ctypes, sys; [ctypes.CDLL("lib" + name) for name in sys.argv[1:]]' ${libraries}`;
+    expect(await shell(`${load}; find /usr/lib -name 'libLLVM*' -o -name 'libgallium*'`)).to.equal("");
+  });
+
+  it("uses UTF-8 for locales that are not installed", async () => {
+    const script =
+      "for name in en_US.UTF-8 de_CH.utf8 en_DE.UTF-8 en_IN UTF-8; do LC_ALL=$name bash -c 'locale charmap'; done";
+    expect(await shell(`{ ${script}; } 2>&1 | uniq`)).to.equal("UTF-8");
+  });
+
+  it("exports a notebook with plots, formulas and tables in every format of the menu", async () => {
+    const run = async (name: string): Promise<string> =>
+      `${SERVER_TREE}/bin/python -I - <<'END'\n${await readFile(join(import.meta.dirname, name), "utf8")}END\n`;
+    const formats = await shell((await run("report-notebook.py")) + (await run("export-all.py")));
+    expect(formats.split("\n").join()).to.equal("asciidoc,html,latex,markdown,pdf,rst,script,slides");
+    const pdf = await readFile(join(directory, "home/report.pdf"), "latin1");
+    for (const part of [/^%PDF-/, /\/Subtype ?\/Image/, /NewCMMath/, /WenQuanYi/])
+      expect(part.test(pdf), String(part)).to.equal(true);
   });
 
   it("installs a wheel from a cell, imports the modules beside the notebook, and uninstalls in a terminal", async () => {

@@ -7,6 +7,7 @@ import { HOST, IS_CROSS_BUILD } from "../architecture/index.ts";
 import { REPOSITORY } from "../deb/args.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
 import { cacheOf, debianRoot, debianRootKey, PLATFORM, PYTHON, runPython, SERVER_TREE } from "./debian.ts";
+import { installPrograms, PROGRAMS } from "./programs.ts";
 
 const SOURCES = join(REPOSITORY, "apps/jupyter-hub-config/python");
 const REQUIREMENTS = join(SOURCES, "requirements.txt");
@@ -17,10 +18,10 @@ const SITE_PACKAGES = `lib/${PYTHON}/site-packages`;
 const X86_ATTACH_LIBRARY = "debugpy/_vendored/pydevd/pydevd_attach_to_process/attach_linux_amd64.so";
 
 export async function environmentKey(): Promise<string> {
-  return keyOf(await debianRootKey(), await keyOfFiles(REQUIREMENTS, INSTALLER));
+  return keyOf(await debianRootKey(), JSON.stringify(PROGRAMS), await keyOfFiles(REQUIREMENTS, INSTALLER));
 }
 
-/** The requirements, installed and compiled. Needs root and the host's package index, unless it is cached. */
+/** The requirements, installed and compiled. Needs root, the host's package index and conda-forge, unless it is cached. */
 export async function environment(): Promise<string> {
   const directory = await cachedBuild(cacheOf("environment"), await environmentKey(), async (draft) => {
     const root = await debianRoot(HOST);
@@ -33,6 +34,7 @@ export async function environment(): Promise<string> {
       stderr: "inherit",
     });
     await rm(wheels, { recursive: true });
+    await installPrograms(join(draft, "tree"));
   });
   return join(directory, "tree");
 }

@@ -37,6 +37,7 @@ export async function pythonTreeComponents(files: readonly string[]): Promise<Li
     else if (/\/static\/components\/(@[^/]+\/)?[^/]+\/package\.json$/.test(file))
       found.push(await copiedPackage(file));
     else if (/\.dist-info\/sboms\/.*\.json$/.test(file)) found.push(...(await linkedCode(file)));
+    else if (/\/share\/conda\/[^/]+\/index\.json$/.test(file)) found.push(await condaProgram(file, files));
     else if (/\.libs\/[^/]+$/.test(file)) found.push(...(await copyleftLibrary(file)));
   }
   return found;
@@ -57,6 +58,16 @@ async function distribution(metadata: string, files: readonly string[]): Promise
   const isBinary = installed.some((file) => file.endsWith(".so"));
   const terms = isBinary ? termsOf(license) : license && { license };
   return pythonComponents(metadata).map((component) => ({ ...component, ...terms, texts }));
+}
+
+/** See tools/jupyter/programs.ts. The texts include those of the libraries that its package lists. Both programs have copyleft code. */
+async function condaProgram(index: string, files: readonly string[]): Promise<Licensed> {
+  const { name, version, license } = await readJson<{ name: string; version: string; license: string }>(
+    index,
+  );
+  const own = await readTexts(files.filter((file) => file.startsWith(join(dirname(index), "licenses/"))));
+  const texts = [...own, ...(await standardTexts(license))];
+  return { name, version, purl: purlOf("conda", name, version), license, copyleft: true, texts };
 }
 
 async function bundledJavaScript(report: string): Promise<Licensed[]> {

@@ -14,6 +14,7 @@ const COMMON: Readonly<Record<string, string>> = {
   "Apache-2.0": "Apache-2.0",
   "CC0-1.0": "CC0-1.0",
   "GPL-2.0-only": "GPL-2",
+  "GPL-2.0-or-later": "GPL-2",
   "GPL-3.0-or-later": "GPL-3",
   "LGPL-2.1-or-later": "LGPL-2.1",
   "MPL-2.0": "MPL-2.0",

@@ -22,6 +22,11 @@ const ELSEWHERE: readonly (readonly [purl: RegExp, where: string])[] = [
     /^pkg:generic\/lib(gfortran|gomp|quadmath)@/,
     "GCC, https://gcc.gnu.org, as packaged by the distribution that the wheel was built on (see its dist-info/sboms)",
   ],
+  [/^pkg:conda\/pandoc@/, "https://hackage.haskell.org/package/pandoc and https://github.com/jgm/pandoc"],
+  [
+    /^pkg:conda\/typst@/,
+    "https://github.com/typst/typst, with https://crates.io/crates/option-ext (MPL-2.0)",
+  ],
   [/^pkg:generic\/k3s@/, "https://github.com/k3s-io/k3s and https://github.com/k3s-io/k3s-root"],
 ];
 

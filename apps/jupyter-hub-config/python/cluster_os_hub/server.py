@@ -175,6 +175,9 @@ def arguments(in_job: bool, environments: Path, scratch: Path) -> list[str]:
         "--ServerApp.contents_manager_class=cluster_os_hub.contents.Contents",
         "--ContentsManager.allow_hidden=True",
         "--FileContentsManager.always_delete_dir=True",
+        # These need a browser, Qt or Inkscape.
+        *(f"--{name}Exporter.enabled=False" for name in ("WebPDF", "WebHTML", "QtPDF", "QtPNG")),
+        "--SVG2PDFPreprocessor.enabled=False",
         # The tree is read-only, and many clusters have no route to the internet.
         "--LabApp.extension_manager=readonly",
         "--LabApp.check_for_updates_class=jupyterlab.NeverCheckForUpdate",
