@@ -38,6 +38,16 @@ export function runAs(machine: Machine, user: string, script: string): Promise<E
 
 /** Logs in from the laptop to the machine's LAN address, and returns the output of a script that has to succeed. */
 export async function ssh(lab: Lab, user: string, machine: Machine, script: string): Promise<string> {
+  return lab.laptop().run([...(await sshCommand(lab, user, machine)), script]);
+}
+
+/** The laptop's command for that login, without the script. */
+export async function sshCommand(
+  lab: Lab,
+  user: string,
+  machine: Machine,
+  ...flags: readonly string[]
+): Promise<string[]> {
   const address = (await machine.lanAddress()) ?? expect.fail(`${machine.name} has no LAN address`);
   const options = [
     "BatchMode=yes",
@@ -47,7 +57,7 @@ export async function ssh(lab: Lab, user: string, machine: Machine, script: stri
     "UserKnownHostsFile=known_hosts",
   ].flatMap((option) => ["-o", option]);
   const key = await laptopKey(lab);
-  return lab.laptop().run(["ssh", "-F", "none", "-i", key, ...options, `${user}@${address}`, script]);
+  return ["ssh", "-F", "none", "-i", key, ...options, ...flags, `${user}@${address}`];
 }
 
 /** A new user logs in to `login` and submits a job from a new directory, which runs on `compute`. Returns its output file. */

@@ -85,5 +85,6 @@ export function itRunsNewWork(cluster: FeatureCluster): void {
   it("accounting records the end of the job, and a new job uses a new build", () =>
     cluster.data.expectNewJobAndBuild());
   it("a new group gets a SLURM account", () => cluster.data.expectNewGroup());
-  it("new notebooks run a cell in a pod and in a SLURM job", () => cluster.data.expectNewNotebooks());
+  it("new notebooks run a cell and export a PDF in a pod and in a SLURM job", () =>
+    cluster.data.expectNewNotebooks());
 }

@@ -7,6 +7,7 @@ import type { Lab, Machine } from "@cluster-os/lab";
 import type { HubUser } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
 import { clusterOs, kubectl } from "../../support/cluster-os.ts";
+import { expectPdfExport } from "../../support/everyday.ts";
 import { waitForVersion } from "../../support/environments.ts";
 import { addHubUser, newPassword, reachHub, WHO_AND_WHERE, type HubAccess } from "../../support/jupyter.ts";
 import { repeatAfterOutage } from "../../support/outages.ts";
@@ -183,6 +184,7 @@ export class UserData {
       await this.#user.stop();
       await this.#startNotebook(profile);
       expect(await this.#user.runCell(WHO_AND_WHERE)).to.match(new RegExp(`^${uid} ${job}\\n$`));
+      await expectPdfExport(this.#user);
     }
     await this.#user.stop();
   }

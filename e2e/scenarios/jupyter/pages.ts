@@ -90,3 +90,20 @@ export async function stopServer(page: Page): Promise<void> {
   };
   await timed("the server has stopped", showsForm);
 }
+
+/** Saves the open notebook's export as `file`, and returns the formats that the menu offers. */
+export async function exportThroughMenu(page: Page, format: string, file: string): Promise<string[]> {
+  await page.locator("#jupyterlab-splash").waitFor({ state: "detached" });
+  await page.locator(".jp-NotebookPanel:visible .jp-Cell").first().waitFor();
+  await page.getByRole("menuitem", { name: "File", exact: true }).click();
+  await page.getByText("Save and Export Notebook As").click();
+  const entries = page.locator('[data-command="notebook:export-to-format"] .lm-Menu-itemLabel');
+  await entries.first().waitFor();
+  const offered = await entries.allInnerTexts();
+  const [download] = await Promise.all([
+    page.waitForEvent("download"),
+    entries.getByText(format, { exact: true }).click(),
+  ]);
+  await download.saveAs(file);
+  return offered;
+}
