@@ -424,6 +424,12 @@ spec:
                   enum:
                     - Enabled
                     - Disabled
+                ingress:
+                  description: Whether Traefik serves Ingresses on ports 80 and 443 of every node. New clusters start with `Enabled`. Absent means `Disabled`.
+                  type: string
+                  enum:
+                    - Enabled
+                    - Disabled
                 networkPolicies:
                   description: Whether NetworkPolicies are enforced. New clusters start with `Enabled`. Absent means `Disabled`.
                   type: string
@@ -678,7 +684,7 @@ spec:
                     - wanted
                     - answering
                 conditions:
-                  description: Ready (the spec is in effect), NetworkPoliciesEnforced (on every Ready node), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).
+                  description: Ready (the spec is in effect), IngressesServed (every Ingress works), NetworkPoliciesEnforced (on every Ready node), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -1386,6 +1386,28 @@ spec:
                       maxLength: 1024
                   required:
                     - frontDoor
+                ingress:
+                  description: Whether the node passes Ingresses on to Traefik.
+                  type: object
+                  properties:
+                    state:
+                      type: string
+                      enum:
+                        - Off
+                        - Serving
+                        - PortInUse
+                        - Failed
+                      description: "Off: the cluster has no Ingress. PortInUse: another program listens on port 80 or 443."
+                    hasTraefik:
+                      type: boolean
+                      description: Whether Traefik's pods can run on the node. False on ARM64.
+                    message:
+                      description: What is wrong, and how to fix it.
+                      type: string
+                      maxLength: 1024
+                  required:
+                    - state
+                    - hasTraefik
                 environments:
                   description: State of software environments on the node. Absent without the package cluster-os-environments.
                   type: object

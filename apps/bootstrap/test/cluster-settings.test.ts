@@ -166,6 +166,7 @@ describe("the cluster-wide settings", () => {
       await second.object.reconcile(undefined, NOW);
       expect(await specOf()).to.deep.equal({
         ...settingsOfFile({ admission: "approve", maxServers: 3 }),
+        ingress: "Enabled",
         loadBalancers: "Enabled",
         networkPolicies: "Enabled",
       });

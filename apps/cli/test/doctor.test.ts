@@ -684,6 +684,7 @@ describe("doctor finds", () => {
     proven.add("fixed-job-share");
     // These have test files of their own.
     proven.add("gpu-without-driver").add("jobs-not-confined").add("end-of-support");
+    proven.add("ingress-off").add("ingress-not-served");
     proven.add("load-balancers-off").add("network-policies-off").add("network-policies-not-enforced");
     expect([...proven].sort()).to.deep.equal(Object.keys(CATALOGUE).sort());
   });

@@ -8,13 +8,14 @@ import { healthOf } from "./plan/kubernetes-node.ts";
  */
 export function trimClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
   if (status === undefined) return object;
-  const { roles, conditions, jupyter } = status;
+  const { roles, conditions, jupyter, ingress } = status;
   return {
     ...object,
     status: {
       ...(roles !== undefined && { roles }),
       ...(conditions !== undefined && { conditions }),
       ...(jupyter !== undefined && { jupyter }),
+      ...(ingress !== undefined && { ingress }),
     },
   };
 }

@@ -19,7 +19,7 @@ import { isKubeletHealthy, KUBELET_HEALTH_URL } from "./drivers/kubelet.ts";
 import { queryTimeouts } from "./drivers/timeout-scale.ts";
 import { openAccountsRole } from "./roles/accounts/index.ts";
 import { openEnvironmentsRole } from "./roles/environments/index.ts";
-import { openJupyterRole } from "./roles/jupyter/index.ts";
+import { frontDoorRoles } from "./roles/ingress/role.ts";
 import { openSlurmRole } from "./roles/slurm/index.ts";
 import { openStorageRole } from "./roles/storage/index.ts";
 
@@ -63,7 +63,7 @@ await runAgent(
       slurm: openSlurmRole,
       accounts: openAccountsRole,
       storage: openStorageRole,
-      jupyter: openJupyterRole,
+      ...frontDoorRoles(),
       environments: openEnvironmentsRole,
     },
     timeouts,

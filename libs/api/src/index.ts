@@ -714,6 +714,18 @@ export {
   type ServicePort,
   type ServiceStatus,
 } from "./addons/load-balancer.ts";
+export {
+  INGRESS_CLASS,
+  INGRESS_LABEL,
+  INGRESS_ROUTES,
+  INGRESS_UNIT,
+  INGRESSES_SERVED_CONDITION,
+  IngressNodeStatus,
+  IngressRoutes,
+  MAX_INGRESS_HOSTS,
+  TRAEFIK_LABEL,
+  TRAEFIK_PATH,
+} from "./addons/ingress.ts";
 export { ADDRESS_PLAN_CONFIG_MAP, POLICIES_ENFORCED_CONDITION } from "./addons/names.ts";
 export { MAX_OPEN_PORTS } from "@cluster-os/config";
 export {

@@ -92,6 +92,18 @@ metadata:
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.3.0"
 ---
+# Source: cluster-os/templates/addons/traefik.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: cluster-os-traefik
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/name: cluster-os-traefik
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.3.0"
+---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 # workspace-operator creates the Deployment of jupyterhub-operator when a node has the package cluster-os-jupyter.
 apiVersion: v1
@@ -147,6 +159,26 @@ metadata:
     app.kubernetes.io/version: "0.3.0"
 # Only pods that opt in get its token.
 automountServiceAccountToken: false
+---
+# Source: cluster-os/templates/addons/traefik.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: cluster-os-traefik
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/name: cluster-os-traefik
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.3.0"
+data:
+  # With HTTP/2, a browser would send JupyterHub's requests over an Ingress's connection if one certificate covers both names.
+  # Clients that offer only HTTP/2, such as gRPC's, still get it.
+  tls.yaml: |
+    tls:
+      options:
+        default:
+          alpnProtocols: [http/1.1, h2]
 ---
 # Source: cluster-os/templates/addons/metrics-server.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -220,6 +252,28 @@ rules:
     resources: [clusterconfigurations]
     verbs: [list, watch]
 ---
+# Source: cluster-os/templates/addons/traefik.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: cluster-os:traefik
+  labels:
+    app.kubernetes.io/name: cluster-os-traefik
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.3.0"
+rules:
+  # An Ingress names a Secret with its certificate, and Traefik watches them all.
+  - apiGroups: [""]
+    resources: [nodes, secrets, services]
+    verbs: [list, watch]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list, watch]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingressclasses, ingresses]
+    verbs: [list, watch]
+---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
 # Permissions of clusternode-operator. RBAC cannot express "named after a node", so admission-policies.yaml enforces that.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -265,7 +319,7 @@ rules:
     verbs: [list, watch]
   - apiGroups: [apps]
     resources: [deployments]
-    resourceNames: [cluster-os-metrics-server]
+    resourceNames: [cluster-os-metrics-server, cluster-os-traefik]
     verbs: [list, watch, patch]
   # metrics-server starts after the hub.
   - apiGroups: [apps]
@@ -280,6 +334,23 @@ rules:
     resources: [apiservices]
     resourceNames: [v1beta1.metrics.k8s.io]
     verbs: [list, watch, create, patch, delete]
+  # Ingresses. They cannot have the hub's names, and need permission in users' namespaces.
+  - apiGroups: [networking.k8s.io]
+    resources: [ingressclasses, ingresses]
+    verbs: [list, watch]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses/status]
+    verbs: [patch]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingressclasses]
+    resourceNames: [traefik]
+    verbs: [create, patch, delete]
+  - apiGroups: [cluster-os.dev]
+    resources: [jupyterhubs]
+    verbs: [list, watch]
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [list, watch]
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 # admission-policies.yaml limits the names of what it creates.
@@ -522,6 +593,20 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluste
 subjects:
   - { kind: ServiceAccount, name: cluster-os-network-policy, namespace: kube-system }
 ---
+# Source: cluster-os/templates/addons/traefik.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: cluster-os:traefik
+  labels:
+    app.kubernetes.io/name: cluster-os-traefik
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.3.0"
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluster-os:traefik" }
+subjects:
+  - { kind: ServiceAccount, name: cluster-os-traefik, namespace: kube-system }
+---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -620,6 +705,10 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [list, patch]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [ingress-routes]
+    verbs: [watch, create, delete]
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list, watch]
@@ -864,6 +953,26 @@ spec:
     app.kubernetes.io/part-of: cluster-os
   ports:
     - { name: https, port: 443, targetPort: https }
+---
+# Source: cluster-os/templates/addons/traefik.yaml
+# Every node's haproxy connects here, with the PROXY protocol.
+apiVersion: v1
+kind: Service
+metadata:
+  name: cluster-os-traefik
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/name: cluster-os-traefik
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.3.0"
+spec:
+  selector:
+    app.kubernetes.io/name: cluster-os-traefik
+    app.kubernetes.io/part-of: cluster-os
+  ports:
+    - { name: web, port: 80, targetPort: web }
+    - { name: websecure, port: 443, targetPort: websecure }
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 apiVersion: v1
@@ -1111,6 +1220,114 @@ spec:
             periodSeconds: 30
             timeoutSeconds: 10
             failureThreshold: 2
+          # No requests: at this priority they could evict a user's pod from a full node.
+          resources:
+            requests: { memory: "0" }
+            limits: { memory: 1Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+---
+# Source: cluster-os/templates/addons/traefik.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: cluster-os-traefik
+  namespace: kube-system
+  labels:
+    app.kubernetes.io/name: cluster-os-traefik
+    app.kubernetes.io/part-of: cluster-os
+    app.kubernetes.io/managed-by: cluster-os
+    app.kubernetes.io/version: "0.3.0"
+spec:
+  # clusternode-operator sets `replicas` and resumes it, so that no pod starts without an Ingress.
+  paused: true
+  revisionHistoryLimit: 3
+  strategy:
+    rollingUpdate: { maxSurge: 0, maxUnavailable: 1 }
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: cluster-os-traefik
+      app.kubernetes.io/part-of: cluster-os
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: cluster-os-traefik
+        app.kubernetes.io/part-of: cluster-os
+        app.kubernetes.io/managed-by: cluster-os
+        app.kubernetes.io/version: "0.3.0"
+    spec:
+      serviceAccountName: cluster-os-traefik
+      priorityClassName: system-cluster-critical
+      terminationGracePeriodSeconds: 15
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      nodeSelector: { cluster-os.dev/traefik: installed }
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: cluster-os-traefik
+                  app.kubernetes.io/part-of: cluster-os
+      tolerations:
+        - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
+        - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 60 }
+      volumes:
+        - { name: program, hostPath: { path: /usr/lib/cluster-os/bin/traefik, type: File } }
+        - { name: config, configMap: { name: cluster-os-traefik } }
+      containers:
+        - name: traefik
+          # The program needs only this image's dynamic loader.
+          image: registry.local/cluster-os/addons
+          imagePullPolicy: IfNotPresent
+          command: [/traefik]
+          args:
+            - --global.checknewversion=false
+            - --global.sendanonymoususage=false
+            - --ping=true
+            - --entrypoints.traefik.address=:8080
+            - --entrypoints.web.address=:8000
+            - --entrypoints.websecure.address=:8443
+            - --entrypoints.websecure.http.tls=true
+            # Only the cluster's nodes and pods can connect.
+            - --entrypoints.web.proxyprotocol.insecure=true
+            # The default of one minute would end a large upload.
+            - --entrypoints.web.transport.respondingtimeouts.readtimeout=1h
+            # Only the cluster's nodes and pods can connect.
+            - --entrypoints.websecure.proxyprotocol.insecure=true
+            # The default of one minute would end a large upload.
+            - --entrypoints.websecure.transport.respondingtimeouts.readtimeout=1h
+            - --providers.file.filename=/config/tls.yaml
+            - --providers.file.watch=false
+            - --providers.kubernetesingress.labelselector=cluster-os.dev/ingress=accepted
+            - --providers.kubernetesingress.allowemptyservices=true
+            - --providers.kubernetesingress.strictprefixmatching=true
+          env:
+            # Gives up a connection to a dead API server after 15 s instead of 45 s.
+            - { name: HTTP2_READ_IDLE_TIMEOUT_SECONDS, value: "5" }
+            - { name: HTTP2_PING_TIMEOUT_SECONDS, value: "10" }
+          ports:
+            - { name: web, containerPort: 8000 }
+            - { name: websecure, containerPort: 8443 }
+            - { name: ping, containerPort: 8080 }
+          volumeMounts:
+            - { name: program, mountPath: /traefik, readOnly: true }
+            - { name: config, mountPath: /config, readOnly: true }
+          readinessProbe:
+            httpGet: { path: /ping, port: ping }
+            # It responds before it has read the Ingresses.
+            successThreshold: 2
+            periodSeconds: 5
+            timeoutSeconds: 5
           # No requests: at this priority they could evict a user's pod from a full node.
           resources:
             requests: { memory: "0" }
@@ -1663,8 +1880,8 @@ spec:
       message: clusternode-operator may delete only the RBAC objects of node-agents
     - expression: request.resource.resource != "leases" || request.name.startsWith("node-")
       message: clusternode-operator may delete only the Leases of node-agents
-    - expression: request.resource.resource != "configmaps" || request.name.matches("^node-index-[0-9]+$")
-      message: clusternode-operator may update only the ConfigMaps of node indexes
+    - expression: request.resource.resource != "configmaps" || request.name.matches("^node-index-[0-9]+$") || request.name == "ingress-routes"
+      message: clusternode-operator may update only the ConfigMaps of node indexes and Ingress routes
     - expression: request.resource.resource != "clusternodes" || object.?spec == oldObject.?spec
       message: clusternode-operator may not change a ClusterNode's spec
     - expression: request.?subResource.orValue("") != "status" || (object.?status.?conditions.orValue([]).filter(c, !(c.type in ["Ready","SpecApplied"])) == oldObject.?status.?conditions.orValue([]).filter(c, !(c.type in ["Ready","SpecApplied"])) && object.?status.?nodeID == oldObject.?status.?nodeID && object.?status.?roles == oldObject.?status.?roles)
@@ -2311,6 +2528,37 @@ spec:
     - expression: request.resource.resource != "secrets" || (request.namespace == "jupyterhub" || (request.name in ["user-passwords","password-links","jupyterhub-setup","jupyter-ca","jupyter-front-door"] && object.type in ["Opaque", "kubernetes.io/tls"]))
       message: jupyterhub-operator creates only the Secrets of passwords and certificates
 ---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-user-ingresses
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/user
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - networking.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - ingresses
+  matchConditions:
+    - name: who
+      expression: object.metadata.?labels[?"cluster-os.dev/ingress"].orValue("") != ""
+  validations:
+    - expression: namespaceObject.metadata.?labels[?"cluster-os.dev/ingress"].orValue("") == "allowed" || authorizer.group("").resource("namespaces").check("patch").allowed()
+      message: the label cluster-os.dev/ingress needs an administrator's permission for this namespace; remove the label
+---
 # Source: cluster-os/templates/addons/network-policy.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -2560,5 +2808,17 @@ metadata:
     app.kubernetes.io/managed-by: cluster-os
 spec:
   policyName: cluster-os-jupyterhub-operator
+  validationActions:
+    - Deny
+---
+# Source: cluster-os/templates/admission-policies.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-ingresses
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-ingresses
   validationActions:
     - Deny

@@ -10,6 +10,7 @@ import { describeOverview, readOverview } from "../cluster/overview.ts";
 import { findSite, observe, type Site } from "../cluster/site.ts";
 import { command, OUTPUT, type Command } from "../command-line/command.ts";
 import { describeEnvironments } from "./status/environments.ts";
+import { readIngressProblems } from "./status/ingress.ts";
 import { describeJupyter } from "./status/jupyter.ts";
 import { readStuckPods } from "./status/pods.ts";
 import { collectFindings, doubtOf, type NamedObservation } from "./status/problems.ts";
@@ -35,7 +36,8 @@ export const status: Command = command({
     if (cluster === undefined && (isJson || site.kind === "node")) throw noResponseError(seen, context);
     const host = pickBestInformed(site.hosts, seen);
     const nowMs = context.clock.wallTime();
-    const others = await readStuckPods(pickServer(site.hosts, seen), nowMs);
+    const server = pickServer(site.hosts, seen);
+    const others = (await Promise.all([readStuckPods(server, nowMs), readIngressProblems(server)])).flat();
     const findings = collectFindings(seen, cluster, { program: context.program, others });
     if (isJson) {
       const notices = [...findings.notices, ...(await readOtherNotices(host, nowMs))];

@@ -329,6 +329,17 @@ export const CATALOGUE = {
     means: "NetworkPolicies are accepted but have no effect",
     remedy: `\`cluster-os kubectl patch clusterconfiguration cluster --type=merge --patch '{"spec":{"networkPolicies":"Enabled"}}'\`; existing policies then take effect`,
   },
+  "ingress-not-served": {
+    severity: "warning",
+    means: "a web application cannot be opened under its name",
+    remedy:
+      "follow the advice in the message; `cluster-os kubectl describe ingress -A` shows each Ingress's events",
+  },
+  "ingress-off": {
+    severity: "warning",
+    means: "Ingresses are accepted, but Cluster-OS does not serve them",
+    remedy: `\`cluster-os kubectl patch clusterconfiguration cluster --type=merge --patch '{"spec":{"ingress":"Enabled"}}'\`; existing Ingresses then become reachable from the LAN`,
+  },
   "load-balancers-off": {
     severity: "warning",
     means: "Services of type LoadBalancer get no address from Cluster-OS",

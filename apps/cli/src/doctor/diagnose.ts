@@ -1,5 +1,5 @@
 import type { Finding } from "./catalogue.ts";
-import { checkNetworkPolicies } from "./checks/addons.ts";
+import { checkIngresses, checkNetworkPolicies } from "./checks/addons.ts";
 import { checkBackups } from "./checks/backups.ts";
 import { checkCertificates, checkKubernetes } from "./checks/kubernetes.ts";
 import { checkForeignFirewall } from "./checks/firewall.ts";
@@ -35,6 +35,7 @@ const CHECKS: readonly ((facts: HostFacts, others: readonly HostFacts[]) => read
   checkKubernetes,
   checkStorage,
   checkBackups,
+  checkIngresses,
   checkNetworkPolicies,
   checkSlurmHealth,
   checkAccounts,

@@ -3,6 +3,7 @@ import { feed, type Informer, type Node, type Predicate } from "@cluster-os/kube
 import type { ControllerContext } from "@cluster-os/kube/operator";
 import { again, DONE } from "@cluster-os/reconcile";
 import type { Controller } from "@cluster-os/reconcile/drivers";
+import { ingresses } from "./ingresses.ts";
 import { loadBalancers } from "./load-balancers.ts";
 import { metricsApi } from "./metrics-api.ts";
 import { metricsStart } from "./metrics-start.ts";
@@ -10,6 +11,7 @@ import { operatorReplicas } from "./operator-replicas.ts";
 import { CONFIGURATIONS, policyEnforcement } from "./policy-enforcement.ts";
 
 const CONTROLLERS = {
+  ingresses,
   "load-balancers": loadBalancers,
   "metrics-api": metricsApi,
   "metrics-start": metricsStart,

@@ -4,7 +4,7 @@ import { RESOURCES, type KubeObject, type Resource } from "@cluster-os/kube";
 import type { AddonContext, AddonController } from "./context.ts";
 import { planLoadBalancers, type Assignment, type Service } from "./plan-load-balancers.ts";
 
-const SERVICES = RESOURCES.service as Resource<KubeObject> as Resource<Service>;
+export const SERVICES = RESOURCES.service as Resource<KubeObject> as Resource<Service>;
 
 /** Writes the nodes' addresses into LoadBalancer Services. kube-proxy then forwards their ports, and bootstrap opens them. */
 export const loadBalancers: AddonController = (context) => {

@@ -18,13 +18,14 @@ import { isNodeReady } from "../plan/kubernetes-node.ts";
 import type { ConditionResult } from "../plan/condition-result.ts";
 
 /** kube-proxy writes a rule for each address and port on every node. */
-const MAX_ADDRESSES = 32;
+export const MAX_ADDRESSES = 32;
 /** How 0.2.0 marked a Service that had all its ports but no address. Later versions must word it differently. */
 const NO_ADDRESS_IN_0_2 = "Waiting for a Ready node with an";
 
 export interface Service extends KubeObject {
   readonly spec: {
     readonly type?: string;
+    readonly clusterIP?: string;
     readonly loadBalancerClass?: string;
     readonly externalTrafficPolicy?: string;
     readonly ports?: readonly ServicePort[];
@@ -150,13 +151,13 @@ function portsOf({ spec }: Service): readonly string[] {
   return spec.ports?.map(formatServicePort) ?? [];
 }
 
-function byAge({ metadata: left }: KubeObject, { metadata: right }: KubeObject): number {
+export function byAge({ metadata: left }: KubeObject, { metadata: right }: KubeObject): number {
   return `${left.creationTimestamp} ${keyOf(left)}`.localeCompare(
     `${right.creationTimestamp} ${keyOf(right)}`,
   );
 }
 
 /** Undefined for a node of release 0.1.0, whose firewall would not open the ports. */
-function lanOf({ metadata }: Node): NodeLan | undefined {
+export function lanOf({ metadata }: Node): NodeLan | undefined {
   return parseJson(NodeLan, metadata.annotations?.[NODE_LAN_ANNOTATION]);
 }

@@ -10,6 +10,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Node } from "@cluster-os/kube";
 import type { EventText, NodeAction } from "./actions.ts";
 import { environmentsLabel } from "./environments-label.ts";
+import { ingressLabels } from "../addons/plan-ingress-nodes.ts";
 import { jupyterLabels } from "./jupyter-labels.ts";
 import { desiredNode, planNodePatch, type NodePatch } from "./node-patch.ts";
 import { planReadiness } from "./readiness.ts";
@@ -50,6 +51,7 @@ function planPresent(observed: NodeObserved, nowIso: string): readonly NodeActio
     ...storageLabel(clusterNode.status?.conditions ?? [], node),
     ...environmentsLabel(clusterNode.status?.conditions),
     ...jupyterLabels(clusterNode.status?.jupyter),
+    ...ingressLabels(clusterNode.status?.ingress),
   };
   const patch = node && planNodePatch({ ...desired, labels }, node);
   const actions: NodeAction[] = patch ? [{ kind: "patch-node", patch, events: eventsOf(patch) }] : [];

@@ -21,6 +21,7 @@ const NODE_CONDITIONS: readonly string[] = ["MeshConnected", "KubernetesReady", 
 const ROLE_CONDITIONS: Readonly<Record<RoleName, readonly string[]>> = {
   accounts: [],
   environments: [ENVIRONMENTS_READY_CONDITION],
+  ingress: [],
   jupyter: [],
   slurm: ["SlurmRegistered"],
   storage: [STORAGE_MOUNTED_CONDITION],

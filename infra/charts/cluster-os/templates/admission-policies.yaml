@@ -126,8 +126,8 @@ spec:
       message: clusternode-operator may delete only the RBAC objects of node-agents
     - expression: request.resource.resource != "leases" || request.name.startsWith("node-")
       message: clusternode-operator may delete only the Leases of node-agents
-    - expression: request.resource.resource != "configmaps" || request.name.matches("^node-index-[0-9]+$")
-      message: clusternode-operator may update only the ConfigMaps of node indexes
+    - expression: request.resource.resource != "configmaps" || request.name.matches("^node-index-[0-9]+$") || request.name == "ingress-routes"
+      message: clusternode-operator may update only the ConfigMaps of node indexes and Ingress routes
     - expression: request.resource.resource != "clusternodes" || object.?spec == oldObject.?spec
       message: clusternode-operator may not change a ClusterNode's spec
     - expression: request.?subResource.orValue("") != "status" || (object.?status.?conditions.orValue([]).filter(c, !(c.type in ["Ready","SpecApplied"])) == oldObject.?status.?conditions.orValue([]).filter(c, !(c.type in ["Ready","SpecApplied"])) && object.?status.?nodeID == oldObject.?status.?nodeID && object.?status.?roles == oldObject.?status.?roles)
@@ -963,5 +963,46 @@ metadata:
     app.kubernetes.io/managed-by: cluster-os
 spec:
   policyName: cluster-os-jupyterhub-operator
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-os-user-ingresses
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: cluster-os.dev/user
+          operator: Exists
+    resourceRules:
+      - apiGroups:
+          - networking.k8s.io
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - ingresses
+  matchConditions:
+    - name: who
+      expression: object.metadata.?labels[?"cluster-os.dev/ingress"].orValue("") != ""
+  validations:
+    - expression: namespaceObject.metadata.?labels[?"cluster-os.dev/ingress"].orValue("") == "allowed" || authorizer.group("").resource("namespaces").check("patch").allowed()
+      message: the label cluster-os.dev/ingress needs an administrator's permission for this namespace; remove the label
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-os-user-ingresses
+  labels:
+    app.kubernetes.io/managed-by: cluster-os
+spec:
+  policyName: cluster-os-user-ingresses
   validationActions:
     - Deny

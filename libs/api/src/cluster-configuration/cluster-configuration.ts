@@ -148,6 +148,12 @@ export const ClusterConfigurationSpecSchema = z.object({
     .describe(
       "Whether Services of type LoadBalancer get the nodes' LAN addresses and open their ports. New clusters start with `Enabled`. Absent means `Disabled`.",
     ),
+  ingress: z
+    .enum(["Enabled", "Disabled"])
+    .optional()
+    .describe(
+      "Whether Traefik serves Ingresses on ports 80 and 443 of every node. New clusters start with `Enabled`. Absent means `Disabled`.",
+    ),
   networkPolicies: z
     .enum(["Enabled", "Disabled"])
     .optional()
@@ -181,7 +187,7 @@ const Status = z
       Condition,
       ["type"],
       32,
-      "Ready (the spec is in effect), NetworkPoliciesEnforced (on every Ready node), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).",
+      "Ready (the spec is in effect), IngressesServed (every Ingress works), NetworkPoliciesEnforced (on every Ready node), ServersSettled (autopilot plans no change) and OnlyCluster (no other cluster with the same join key is on the network).",
     ),
     observedGeneration: z
       .int()

@@ -29,7 +29,11 @@ export function settingsOfFile(file: ClusterConfigFile): ClusterConfigurationSpe
 }
 
 /** The defaults for new clusters. An upgraded cluster must opt in to them. */
-export const NEW_CLUSTER_SETTINGS = { loadBalancers: "Enabled", networkPolicies: "Enabled" } as const;
+export const NEW_CLUSTER_SETTINGS = {
+  ingress: "Enabled",
+  loadBalancers: "Enabled",
+  networkPolicies: "Enabled",
+} as const;
 
 /** Builds the initial ClusterConfiguration. */
 export function clusterConfigurationObject(

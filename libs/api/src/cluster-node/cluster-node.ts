@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { IngressNodeStatus } from "../addons/ingress.ts";
 import { EnvironmentsNodeStatus } from "../environments/node.ts";
 import { JupyterNodeStatus } from "../jupyter/front-door.ts";
 import { StorageNodeStatus } from "../storage/node.ts";
@@ -179,6 +180,7 @@ const Status = z
     jupyter: JupyterNodeStatus.optional().describe(
       "State of JupyterHub's front door on the node. Absent without the package cluster-os-jupyter.",
     ),
+    ingress: IngressNodeStatus.optional().describe("Whether the node passes Ingresses on to Traefik."),
     environments: EnvironmentsNodeStatus.optional().describe(
       "State of software environments on the node. Absent without the package cluster-os-environments.",
     ),

@@ -1,3 +1,4 @@
+import { INGRESS_ROUTES } from "../addons/ingress.ts";
 import { ClusterNode } from "./cluster-node.ts";
 import { admissionPolicy } from "../objects/admission-policy.ts";
 import type { PlainObject } from "../objects/kubernetes-object.ts";
@@ -46,8 +47,8 @@ export function operatorPolicyObjects(): readonly PlainObject[] {
         message: "clusternode-operator may delete only the Leases of node-agents",
       },
       {
-        expression: `request.resource.resource != "configmaps" || request.name.matches("^${nodeIndexName(0).replace("0", "[0-9]+")}$")`,
-        message: "clusternode-operator may update only the ConfigMaps of node indexes",
+        expression: `request.resource.resource != "configmaps" || request.name.matches("^${nodeIndexName(0).replace("0", "[0-9]+")}$") || request.name == "${INGRESS_ROUTES.name}"`,
+        message: "clusternode-operator may update only the ConfigMaps of node indexes and Ingress routes",
       },
       {
         expression: `request.resource.resource != "${ClusterNode.plural}" || object.?spec == oldObject.?spec`,

@@ -1,3 +1,4 @@
+import { ingressFeature } from "../addons/ingress.ts";
 import { environmentsFeature } from "../environments/feature.ts";
 import { jupyterFeature } from "../jupyter/feature.ts";
 import { slurmFeature } from "../slurm/feature.ts";
@@ -18,6 +19,7 @@ export const FEATURES: readonly Feature[] = [
   storageFeature,
   jupyterFeature,
   environmentsFeature,
+  ingressFeature,
 ];
 
 /** What all features allow the agent of a node. */

@@ -182,6 +182,6 @@ export class NodeWatch implements Disposable {
 }
 
 function trim({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
-  const { conditions = [], jupyter } = status ?? {};
-  return { ...object, status: { conditions, ...(jupyter && { jupyter }) } };
+  const { conditions = [], jupyter, ingress } = status ?? {};
+  return { ...object, status: { conditions, ...(jupyter && { jupyter }), ...(ingress && { ingress }) } };
 }

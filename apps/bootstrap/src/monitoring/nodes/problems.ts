@@ -46,6 +46,10 @@ function findObstacle({ poll, kubernetes, status }: LiveNode): Problem | undefin
   if (slurm && slurm.status !== "True")
     return { kind: "slurm-node-down", message: `jobs cannot run: ${slurm.message}` };
   const { frontDoor, message = frontDoor } = status.jupyter ?? {};
-  if (frontDoor !== "Failed" && frontDoor !== "PortInUse") return undefined;
-  return { kind: "front-door-problem", message: `JupyterHub's page is not served: ${message}` };
+  if (frontDoor === "Failed" || frontDoor === "PortInUse")
+    return { kind: "front-door-problem", message: `JupyterHub's page is not served: ${message}` };
+  const fault = status.ingress?.message;
+  return fault === undefined
+    ? undefined
+    : { kind: "front-door-problem", message: `Ingresses are not served: ${fault}` };
 }

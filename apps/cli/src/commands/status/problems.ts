@@ -14,7 +14,14 @@ export interface Findings {
 }
 
 /** The cluster works despite these, and they do not end with a recovery. */
-const NOTICES = ["unclean-boot", "network-change-undone", "path-too-narrow", "foreign-tag", "node-left"];
+const NOTICES = [
+  "unclean-boot",
+  "network-change-undone",
+  "path-too-narrow",
+  "foreign-tag",
+  "node-left",
+  "ingress-rejected",
+];
 
 /** Merges what the queried hosts and the servers report. Each message is complete, and names its node. */
 export function collectFindings(

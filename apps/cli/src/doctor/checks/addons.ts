@@ -1,4 +1,5 @@
 import { ClusterConfigurationSpecSchema, findCondition, POLICIES_ENFORCED_CONDITION } from "@cluster-os/api";
+import { ingressProblems } from "../../commands/status/ingress.ts";
 import { finding, type Finding } from "../catalogue.ts";
 import type { HostFacts } from "../facts.ts";
 
@@ -10,9 +11,14 @@ export function adviseAddons({ configuration }: Pick<HostFacts, "configuration">
   const spec = ClusterConfigurationSpecSchema.safeParse(configuration?.spec).data;
   if (!spec) return [];
   return [
+    ...(spec.ingress ? [] : [finding("ingress-off", "Ingresses are not enabled")]),
     ...(spec.loadBalancers ? [] : [finding("load-balancers-off", "LoadBalancer Services are not enabled")]),
     ...(spec.networkPolicies ? [] : [finding("network-policies-off", "NetworkPolicies are not enabled")]),
   ];
+}
+
+export function checkIngresses({ configuration }: Pick<HostFacts, "configuration">): readonly Finding[] {
+  return ingressProblems(configuration).map(({ message }) => finding("ingress-not-served", message));
 }
 
 export function checkNetworkPolicies({

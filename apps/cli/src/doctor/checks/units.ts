@@ -21,6 +21,7 @@ const NEEDED: Readonly<Record<string, "always" | "member" | "kubernetes" | "inst
   "cluster-os-ceph-mds.service": "when-failed",
   "cluster-os-ceph-osd.service": "when-failed",
   "cluster-os-front-door.service": "when-failed",
+  "cluster-os-ingress.service": "when-failed",
   "cluster-os-mdns.service": "when-failed",
 };
 

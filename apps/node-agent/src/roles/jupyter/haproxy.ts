@@ -1,5 +1,12 @@
 import type { CertifiedKey, FrontDoorSpec } from "@cluster-os/api";
 import { Timeouts } from "@cluster-os/std";
+import {
+  INGRESS_FILES,
+  ingressConditions,
+  ingressFiles,
+  ingressSections,
+  type IngressLayout,
+} from "../ingress/haproxy.ts";
 
 export const HAPROXY_CONFIG = "haproxy.cfg";
 export const HAPROXY_FILES: readonly string[] = [
@@ -7,6 +14,7 @@ export const HAPROXY_FILES: readonly string[] = [
   "ca.crt",
   "site.pem",
   "away.html",
+  ...INGRESS_FILES,
   HAPROXY_CONFIG,
 ];
 
@@ -18,6 +26,7 @@ export interface Layout {
   readonly http: string | undefined;
   /** The account of the worker processes. */
   readonly user: string | undefined;
+  readonly ingress?: IngressLayout | undefined;
 }
 
 const AWAY_PAGE = `<!doctype html>
@@ -56,15 +65,16 @@ const UNTRUSTED_HEADERS = ["Forwarded", "X-Forwarded-Host", "X-Forwarded-Port", 
 
 /** haproxy's files by name. The config file is last. No text of a user gets into it. */
 export function renderHaproxy(
-  spec: FrontDoorSpec,
+  spec: FrontDoorSpec | undefined,
   layout: Layout,
   timeouts = Timeouts.DEFAULT,
 ): ReadonlyMap<string, string> {
-  const { cluster, site } = spec;
+  const { cluster, site } = spec ?? {};
   return new Map([
     ...(cluster ? [["cluster.pem", bundle(cluster)] as const, ["ca.crt", cluster.ca] as const] : []),
     ...(site ? [["site.pem", bundle(site)] as const] : []),
     ["away.html", AWAY_PAGE] as const,
+    ...(layout.ingress ? ingressFiles(layout.ingress.routes) : []),
     [HAPROXY_CONFIG, config(spec, layout, timeouts)] as const,
   ]);
 }
@@ -74,21 +84,55 @@ function bundle({ certificate, key }: CertifiedKey): string {
 }
 
 function config(
-  { cluster, site, backend, addressKey }: FrontDoorSpec,
-  { directory, https, http, user }: Layout,
+  spec: FrontDoorSpec | undefined,
+  { directory, https, http, user, ingress }: Layout,
   timeouts: Timeouts,
 ): string {
+  const { cluster, site, backend, addressKey } = spec ?? {};
   // The first is the default, for clients that connect by address.
   const certificates = [...(cluster ? ["cluster.pem"] : []), ...(site ? ["site.pem"] : [])];
   const away = `content-type "text/html; charset=utf-8" file ${directory}/away.html hdr Cache-Control no-store hdr Retry-After 10`;
   const serveCa =
     cluster &&
     `  http-request return status 200 content-type application/x-x509-ca-cert file ${directory}/ca.crt if { path /ca.crt }`;
+  const hub = [
+    "",
+    "frontend https",
+    `  bind ${ingress ? `${ingress.hubSocket} mode 666 accept-proxy` : https} ssl alpn http/1.1 ${certificates.map((name) => `crt ${directory}/${name}`).join(" ")}`,
+    serveCa,
+    ...[...UNTRUSTED_HEADERS, SIGNATURE_HEADER].map((name) => `  http-request del-header ${name}`),
+    "  http-request set-header X-Forwarded-For %[src]",
+    "  http-request set-header X-Forwarded-Proto https",
+    addressKey &&
+      `  http-request set-header ${SIGNATURE_HEADER} %[req.fhdr(x-forwarded-for),hmac(sha256,${addressKey}),hex] if METH_POST { path_reg '${SIGNED_PATHS}' }`,
+    "  # A service worker controls its script's directory, so one at /user/NAME would control all users' servers.",
+    "  http-request deny if { req.hdr(service-worker) -m found } !{ path_reg ^/user/[^/]+/ }",
+    ...ORIGIN_WIDE_HEADERS.map((name) => `  http-response del-header ${name}`),
+    "  default_backend hub",
+    "",
+    "backend hub",
+    "  # Replace the proxy's bare error while the hub is away. The errors of the hub and of notebooks pass.",
+    "  http-request set-var(txn.is_page) bool(true) if { req.fhdr(accept) -m sub text/html } !{ path_beg /user/ }",
+    `  http-response return status 503 ${away} if { status 503 } { var(txn.is_page) -m found } !{ res.hdr(x-jupyterhub-version) -m found }`,
+    backend && `  server proxy ${backend.address}:${backend.port}`,
+  ];
+  const unlessIngress = ingress ? " if !ingress || reserved" : "";
+  const plain = [
+    "",
+    "frontend http",
+    `  bind ${http}`,
+    "  maxconn 500",
+    ...(ingress ? ingressConditions("req.hdr(host),field(1,:)", directory) : []),
+    serveCa && `${serveCa}${ingress ? " !ingress || { path /ca.crt } reserved" : ""}`,
+    `  http-request ${spec ? "redirect scheme https" : "deny deny_status 404"}${unlessIngress}`,
+    ingress && `  http-request del-header ${SIGNATURE_HEADER}\n  default_backend ingress-http`,
+  ];
   const lines = [
     "# Written by cluster-os-node-agent. There is no access log, because URLs can hold tokens.",
     "global",
     user !== undefined && `  user ${user}\n  group ${user}`,
-    "  maxconn 4000",
+    // With Ingresses, each connection to the hub passes two frontends.
+    `  maxconn ${ingress ? 7500 : 4000}`,
     "  # Never share a port with another program.",
     "  noreuseport",
     "  # The HTTP client is unused, and loading the system's CAs for it takes most of the start time.",
@@ -113,35 +157,9 @@ function config(
     "  timeout server 10m",
     "  timeout tunnel 24h",
     `  http-error status 503 ${away}`,
-    "",
-    "frontend https",
-    `  bind ${https} ssl alpn http/1.1 ${certificates.map((name) => `crt ${directory}/${name}`).join(" ")}`,
-    serveCa,
-    ...[...UNTRUSTED_HEADERS, SIGNATURE_HEADER].map((name) => `  http-request del-header ${name}`),
-    "  http-request set-header X-Forwarded-For %[src]",
-    "  http-request set-header X-Forwarded-Proto https",
-    addressKey &&
-      `  http-request set-header ${SIGNATURE_HEADER} %[req.fhdr(x-forwarded-for),hmac(sha256,${addressKey}),hex] if METH_POST { path_reg '${SIGNED_PATHS}' }`,
-    "  # A service worker controls its script's directory, so one at /user/NAME would control all users' servers.",
-    "  http-request deny if { req.hdr(service-worker) -m found } !{ path_reg ^/user/[^/]+/ }",
-    ...ORIGIN_WIDE_HEADERS.map((name) => `  http-response del-header ${name}`),
-    "  default_backend hub",
-    "",
-    "backend hub",
-    "  # Replace the proxy's bare error while the hub is away. The errors of the hub and of notebooks pass.",
-    "  http-request set-var(txn.is_page) bool(true) if { req.fhdr(accept) -m sub text/html } !{ path_beg /user/ }",
-    `  http-response return status 503 ${away} if { status 503 } { var(txn.is_page) -m found } !{ res.hdr(x-jupyterhub-version) -m found }`,
-    backend && `  server proxy ${backend.address}:${backend.port}`,
-    ...(http === undefined
-      ? []
-      : [
-          "",
-          "frontend http",
-          `  bind ${http}`,
-          "  maxconn 500",
-          serveCa,
-          "  http-request redirect scheme https",
-        ]),
+    ...(spec ? hub : []),
+    ...(http === undefined ? [] : plain),
+    ...(ingress ? ingressSections(ingress, { directory, https, hasHub: spec !== undefined }, timeouts) : []),
   ];
   return `${lines.filter((line) => typeof line === "string").join("\n")}\n`;
 }

@@ -1,8 +1,8 @@
-import type { FRONT_DOOR_UNIT, MDNS_UNIT } from "@cluster-os/api";
+import type { FRONT_DOOR_UNIT, INGRESS_UNIT, MDNS_UNIT } from "@cluster-os/api";
 import type { UnitState } from "@cluster-os/host";
 import type { Trigger } from "@cluster-os/reconcile";
 
-export type DoorUnit = typeof FRONT_DOOR_UNIT | typeof MDNS_UNIT;
+export type DoorUnit = typeof FRONT_DOOR_UNIT | typeof INGRESS_UNIT | typeof MDNS_UNIT;
 
 /** What the role needs of the node. Files are named within its run directory. */
 export interface JupyterHost {

@@ -16,12 +16,10 @@ import { throttled } from "../../throttled.ts";
 import { parsedOnce } from "../parsed.ts";
 import type { NodeRole, RoleCondition, RoleContext, RoleStatus, Watched } from "../role.ts";
 import { Announcer } from "./announcer.ts";
-import { Door } from "./door.ts";
+import { Door, RESTART_MS } from "./door.ts";
 import type { JupyterHost } from "./host.ts";
 import { planConsole } from "./plan.ts";
 
-/** Limits how fast a unit that keeps exiting is started again. */
-const RESTART_MS = 2000;
 const CONSOLE = basename(JUPYTER_CONSOLE_PATH);
 
 const readSpec = parsedOnce(({ data }: Secret) => parseSecretJson(FrontDoorSpec, data?.[FRONT_DOOR_KEY]));
@@ -36,10 +34,15 @@ export class JupyterRole implements NodeRole {
   readonly #desired: Watched<Secret | undefined>;
   readonly #setup: Watched<Secret | undefined>;
 
-  constructor(context: RoleContext, host: JupyterHost, operatorImage: string) {
+  constructor(
+    context: RoleContext,
+    host: JupyterHost,
+    operatorImage: string,
+    door: Door = new Door(context, host),
+  ) {
     this.#operatorImage = operatorImage;
     this.#host = host;
-    this.#door = new Door(context, host);
+    this.#door = door;
     this.#announcer = new Announcer(context, host);
     this.#desired = context.watch(RESOURCES.secret, FRONT_DOOR_SECRET);
     this.#setup = context.watch(RESOURCES.secret, SETUP_CODE_SECRET);
@@ -54,9 +57,7 @@ export class JupyterRole implements NodeRole {
     });
     const avahiChanged = throttled(host.unitChanged(MDNS_UNIT), RESTART_MS);
     return [
-      loop("front-door", [throttled(door.hostChanged, RESTART_MS)], (signal) =>
-        door.reconcile(this.#spec(), signal),
-      ),
+      loop("front-door", [door.changed], (signal) => door.reconcile(this.#spec(), signal)),
       // The probes keep their rate however long they take, which the timing of the election relies on.
       {
         name: "mdns",

@@ -39,7 +39,7 @@ rules:
     verbs: [list, watch]
   - apiGroups: [apps]
     resources: [deployments]
-    resourceNames: [cluster-os-metrics-server]
+    resourceNames: [cluster-os-metrics-server, cluster-os-traefik]
     verbs: [list, watch, patch]
   # metrics-server starts after the hub.
   - apiGroups: [apps]
@@ -54,6 +54,23 @@ rules:
     resources: [apiservices]
     resourceNames: [v1beta1.metrics.k8s.io]
     verbs: [list, watch, create, patch, delete]
+  # Ingresses. They cannot have the hub's names, and need permission in users' namespaces.
+  - apiGroups: [networking.k8s.io]
+    resources: [ingressclasses, ingresses]
+    verbs: [list, watch]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses/status]
+    verbs: [patch]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingressclasses]
+    resourceNames: [traefik]
+    verbs: [create, patch, delete]
+  - apiGroups: [cluster-os.dev]
+    resources: [jupyterhubs]
+    verbs: [list, watch]
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -86,6 +103,10 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [list, patch]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [ingress-routes]
+    verbs: [watch, create, delete]
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list, watch]

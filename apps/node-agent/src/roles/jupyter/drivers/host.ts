@@ -1,7 +1,7 @@
 import { mkdir, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { FRONT_DOOR_UNIT, JUPYTER_RUN_DIRECTORY, MDNS_UNIT } from "@cluster-os/api";
+import { FRONT_DOOR_UNIT, INGRESS_UNIT, JUPYTER_RUN_DIRECTORY, MDNS_UNIT } from "@cluster-os/api";
 import { fileChanged, systemUnits } from "@cluster-os/host";
 import { Timeouts } from "@cluster-os/std";
 import { readTextIfExists, writeFileIfChanged } from "@cluster-os/std/drivers";
@@ -26,7 +26,8 @@ export function jupyterHost(directory = JUPYTER_RUN_DIRECTORY, timeouts = Timeou
   return {
     unitChanged: (unit) => systemUnits.changed(unit),
     fileChanged: (name) => fileChanged(join(directory, name)),
-    unitState: async (unit, signal) => (await systemUnits.states([FRONT_DOOR_UNIT, MDNS_UNIT], signal))[unit],
+    unitState: async (unit, signal) =>
+      (await systemUnits.states(unit === INGRESS_UNIT ? [unit] : [FRONT_DOOR_UNIT, MDNS_UNIT], signal))[unit],
     controlUnit: (verb, unit, signal) =>
       systemUnits.command(verb, unit, { signal, timeoutMs: timeouts.ms(UNIT_TIMEOUT_MS) }),
     processTitle,
