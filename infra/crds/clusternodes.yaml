@@ -219,6 +219,11 @@ spec:
                       type: string
                       pattern: ^[0-9]+(Ki|Mi|Gi|Ti)?$
                       description: Total memory, for example 64319Mi.
+                    tmpDiskMib:
+                      description: Size of the file system of the jobs' TMPDIR in MiB, rounded down to whole GiB.
+                      type: integer
+                      minimum: 1
+                      format: int64
                     gpus:
                       type: integer
                       minimum: 0

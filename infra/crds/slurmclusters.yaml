@@ -886,6 +886,10 @@ spec:
                   enum:
                     - Pool
                     - Fixed
+                schedulingGate:
+                  description: The gate that new pods with a priority get, and that slurm-operator removes. Only in a pool.
+                  type: string
+                  maxLength: 64
                 storageCaches:
                   description: The mode of storage's caches in effect.
                   type: string

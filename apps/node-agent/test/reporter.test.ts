@@ -143,6 +143,24 @@ describe("reporter", () => {
     expect(kube.status?.timeZone).to.equal("Asia/Kolkata");
   });
 
+  it("leaves only the temporary disk out until the CRD declares it", async () => {
+    const released = {
+      ...CAPABILITIES,
+      cpuTopology: { sockets: 1, cores: 8 },
+      architecture: "amd64",
+    } as const;
+    const older = {
+      readNode: () => kube.readNode(),
+      applyStatus: async (status: ClusterNodeStatus) => {
+        if (status.capabilities?.tmpDiskMib === undefined) return kube.applyStatus(status);
+        throw new KubeError(".status.capabilities.tmpDiskMib: field not declared in schema", { status: 500 });
+      },
+    };
+    reporter = start({ capabilities: async () => ({ ...released, tmpDiskMib: 1024 }) });
+    await reporter.reconcile(older, signal);
+    expect(kube.status?.capabilities).to.deep.equal(released);
+  });
+
   it("leaves only the newer fields of storage out until the CRD declares them", async () => {
     const released = { mount: { state: "Mounted" }, cluster: { health: "HEALTH_ERR" } };
     const storage = { ...released, disks: [], cluster: { ...released.cluster, damaged: true } };

@@ -133,6 +133,7 @@ export function createOperator(options: OperatorContext): Manager {
   const poolReconciler = new PoolReconciler({
     ...context,
     pods: pods.store,
+    slurmClusters: slurmClusters.store,
     nodes: nodes.store,
     clusterNodes: clusterNodes.store,
     clusterUsers: clusterUsers.store,

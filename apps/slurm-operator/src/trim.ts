@@ -7,7 +7,7 @@ const CONDITIONS: readonly string[] = ["Ready", "StorageMounted", "HostConfigure
 export function trimClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
   if (status === undefined) return object;
   const { capabilities, addresses, slurm, storage, environments, conditions } = status;
-  const { architecture, cpu, cpuTopology, memory, gpus, gpuDevices } = capabilities ?? {};
+  const { architecture, cpu, cpuTopology, memory, tmpDiskMib, gpus, gpuDevices } = capabilities ?? {};
   return {
     ...object,
     status: {
@@ -19,6 +19,7 @@ export function trimClusterNode({ status, ...object }: ClusterNodeObject): Clust
               gpus,
               ...(architecture && { architecture }),
               ...(cpuTopology && { cpuTopology }),
+              ...(tmpDiskMib !== undefined && { tmpDiskMib }),
               ...(gpuDevices && { gpuDevices }),
             },
           }

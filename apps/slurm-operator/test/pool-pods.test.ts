@@ -1,3 +1,4 @@
+import { LOAN_GATE } from "@cluster-os/api";
 import type { Node } from "@cluster-os/kube";
 import { expect } from "chai";
 import { allows, type Constraints } from "../src/pool/constraints.ts";
@@ -47,6 +48,14 @@ describe("a pod's request", () => {
     const waits = (message: string) =>
       summary({}, { conditions: [{ type: "PodScheduled", message }] })?.constraints !== undefined;
     expect(["3 Insufficient cpu.", "unbound PersistentVolumeClaims"].map(waits)).to.deep.equal([true, false]);
+  });
+
+  it("is borrowed behind the pool's gate and just after it, but not behind another gate", () => {
+    const conditions = [{ type: "PodScheduled", reason: "SchedulingGated" }];
+    const waits = (names: readonly string[]) =>
+      summary({ schedulingGates: names.map((name) => ({ name })) }, { conditions })?.constraints !==
+      undefined;
+    expect([[LOAN_GATE], [], ["other", LOAN_GATE]].map(waits)).to.deep.equal([true, true, false]);
   });
 });
 

@@ -1,6 +1,7 @@
 /** Jobs, pods, notebooks and sessions on the cluster of `make cluster`. */
 import { addMissingUsers, bootWithHub } from "../../support/full-lab.ts";
 import { MINUTE_MS, scenario, SLOW_NODES, tearDownLab } from "../../support/scenario.ts";
+import { besideAPod } from "./beside.part.ts";
 import { busyCores } from "./busy.part.ts";
 import { schoolClass } from "./class.part.ts";
 import { fairQueue } from "./fair.part.ts";
@@ -15,6 +16,7 @@ const PARTS = {
   lanAddresses,
   hostLimits,
   loans,
+  besideAPod,
   fairQueue,
   notebooks,
   schoolClass,

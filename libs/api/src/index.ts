@@ -236,6 +236,8 @@ export {
   LEASE_SECONDS_MAX,
   LEDGER_ANNOTATION,
   linkDigest,
+  LOAN_GATE,
+  loanGatePolicy,
   LOANS_MAX,
   LOST_JOBS_MAX,
   LostJob,

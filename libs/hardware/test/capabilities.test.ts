@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, statfs, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { NodeCapabilities } from "@cluster-os/api";
@@ -78,6 +78,14 @@ describe("a host's hardware", () => {
       else await writeFile(join(root, path), content);
     }
   }
+
+  it("includes the size of the jobs' temporary disk, in whole GiB", async () => {
+    await writeTree({ ...SERVER, "var/lib/slurm-tmp/file": "" });
+    const { blocks, bsize } = await statfs(root);
+    const { tmpDiskMib = 0 } = await readCapabilities(root);
+    expect((blocks * bsize) / MIB - tmpDiskMib).to.be.within(0, 1024);
+    expect(tmpDiskMib % 1024).to.equal(0);
+  });
 
   it("is read from /proc and /sys", async () => {
     await writeTree(SERVER);

@@ -23,6 +23,8 @@ export interface NodeView {
 /** A node with the resources and features that slurmctld recorded when it registered. */
 export interface RegisteredNode extends NodeView {
   readonly settings: SlurmNodeSettings;
+  /** Whether running jobs hold any of its CPUs. Suspended ones do not. */
+  readonly hasBusyCpus?: boolean;
 }
 
 export interface JobCounts {
@@ -63,6 +65,8 @@ const Nodes = z.object({
       threads: z.int().default(1),
       specialized_cores: z.int().default(0),
       real_memory: z.int(),
+      temporary_disk: z.int().default(0),
+      alloc_cpus: z.int().default(0),
       features: z.array(z.string()),
       gres: z.string(),
     }),
@@ -91,6 +95,7 @@ export function parseNodes(text: string): readonly RegisteredNode[] {
       reason: node.reason,
       reasonBy: node.reason_set_by_user,
       comment: node.comment,
+      ...(node.alloc_cpus > 0 && { hasBusyCpus: true }),
       settings: {
         cpus: node.cpus - node.specialized_cores * node.threads,
         ...(hasTopology && {
@@ -102,6 +107,7 @@ export function parseNodes(text: string): readonly RegisteredNode[] {
           },
         }),
         memoryMib: node.real_memory,
+        ...(node.temporary_disk > 0 && { tmpDiskMib: node.temporary_disk }),
         features: node.features,
         ...(gres !== "" && { gres }),
       },

@@ -32,6 +32,8 @@ export interface SlurmNode {
   /** `cores` counts those of all sockets. Absent on a node of release 0.1.0. */
   readonly topology?: { readonly sockets: number; readonly cores: number };
   readonly memoryMib: number;
+  /** Absent on a node of an older release. */
+  readonly tmpDiskMib?: number;
   readonly gpus: readonly SlurmGpu[];
   /** Whether the node has the package cluster-os-storage. */
   readonly hasStorage?: boolean;
@@ -57,6 +59,7 @@ export function slurmNodeOf(node: ClusterNodeObject): SlurmNode | undefined {
     cpus: capabilities.cpu,
     ...(capabilities.cpuTopology && { topology: capabilities.cpuTopology }),
     memoryMib: Math.floor((Number(amount) * (KIB[unit] ?? 0)) / 1024),
+    ...(capabilities.tmpDiskMib !== undefined && { tmpDiskMib: capabilities.tmpDiskMib }),
     gpus: (capabilities.gpuDevices ?? []).map(({ file, driver: _, ...gpu }) => ({
       ...gpu,
       // The API server also rejects other paths.

@@ -38,7 +38,7 @@ export function planRegistered(
   for (const node of nodes.filter(({ states }) => states.includes("DYNAMIC_NORM"))) {
     const { name } = node;
     const target = desiredNodes[name];
-    if (target && hasShare(node, target) && !isRejected(node)) {
+    if (target && hasShare(node, target) && !isRejected(node) && !isDueForTmpDisk(node, target)) {
       if (!hasFeatures(node, target))
         actions.push({ kind: "set-features", node: name, features: target.features });
     } else if (!target || !hasOtherDrain(node)) {
@@ -49,6 +49,13 @@ export function planRegistered(
     }
   }
   return { drains, actions };
+}
+
+/** A new TmpDisk is not worth an idle queue, so it waits until the node computes nothing and is not reserved or planned. */
+function isDueForTmpDisk(node: RegisteredNode, { tmpDiskMib }: SlurmNodeSettings): boolean {
+  if (tmpDiskMib === undefined || tmpDiskMib === node.settings.tmpDiskMib || node.hasBusyCpus) return false;
+  const usual = ["IDLE", "DYNAMIC_NORM", ...BUSY, ...(node.reason === REASON ? ["DRAIN"] : [])];
+  return node.states.every((state) => usual.includes(state));
 }
 
 /** SLURM never undoes its drain for a mismatch, and refuses to resume a node whose registration is invalid. */

@@ -109,6 +109,7 @@ function settingsOf(node: SlurmNode, spec: SlurmClusterSpec): SlurmNodeSettings 
   const { jobs, cores, reserved, pool } = shareIn(node, spec);
   return {
     ...jobs,
+    ...(node.tmpDiskMib !== undefined && { tmpDiskMib: node.tmpDiskMib }),
     features: [...featuresOf(node, spec)],
     ...gpuSettings(node, spec),
     ...(cores && { cores }),

@@ -1,10 +1,11 @@
 import { GPU_FILE, SLURM_CONTROLLER_ALIAS, type SlurmNodeSettings } from "@cluster-os/api";
 
 /** The value of slurmd's option --conf, with which a node registers. */
-function slurmdSettings({ cpus, cores, memoryMib, features, gres }: SlurmNodeSettings): string {
+function slurmdSettings({ cpus, cores, memoryMib, tmpDiskMib, features, gres }: SlurmNodeSettings): string {
   return [
     ...(cores ? topologySettings(cores) : [`CPUs=${cpus}`]),
     `RealMemory=${memoryMib}`,
+    ...(tmpDiskMib === undefined ? [] : [`TmpDisk=${tmpDiskMib}`]),
     ...(features.length > 0 ? [`Feature=${features.join(",")}`] : []),
     ...(gres === undefined ? [] : [`Gres=${gres}`]),
   ].join(" ");

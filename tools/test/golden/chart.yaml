@@ -480,6 +480,10 @@ rules:
   - apiGroups: [""]
     resources: [nodes, pods]
     verbs: [list, watch]
+  # admission-policies.yaml limits this to removing its scheduling gate.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [patch]
   # A pod that waits for a loan gets events in its own namespace.
   - apiGroups: [events.k8s.io]
     resources: [events]
@@ -541,7 +545,7 @@ rules:
     verbs: [list, watch, create, patch]
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingadmissionpolicies, mutatingadmissionpolicybindings]
-    resourceNames: [cluster-os-user-pods, cluster-os-user-memory]
+    resourceNames: [cluster-os-user-pods, cluster-os-user-memory, cluster-os-loan-gate]
     verbs: [create, patch]
   - apiGroups: [""]
     resources: [resourcequotas]
@@ -2168,8 +2172,8 @@ spec:
   validations:
     - expression: request.userInfo.username == "system:serviceaccount:cluster-os:slurm-operator"
       message: the priority class cluster-os-placeholder is reserved for slurm-operator; remove priorityClassName
-    - expression: request.name.startsWith("slurm-share-") && (object == null || (!has(object.spec.volumes) && !has(object.spec.initContainers) && !has(object.spec.hostNetwork) && !has(object.spec.hostPID) && !has(object.spec.hostIPC) && !has(object.spec.resourceClaims) && object.spec.containers.all(c, c.image == "registry.local/pause:3.10.1" && !has(c.command) && !has(c.args) && !has(c.env) && !has(c.envFrom) && !has(c.ports) && !has(c.lifecycle) && !has(c.securityContext) && !has(c.livenessProbe) && !has(c.readinessProbe) && !has(c.startupProbe)) && object.metadata.?labels.orValue({}).all(label, label in ["app.kubernetes.io/managed-by","cluster-os.dev/placeholder"] || label.startsWith("topology.") || (oldObject != null && label in oldObject.metadata.?labels.orValue({})))))
-      message: slurm-operator may write only placeholder pods
+    - expression: (request.namespace == "cluster-os" && request.name.startsWith("slurm-share-") && (object == null || (!has(object.spec.volumes) && !has(object.spec.initContainers) && !has(object.spec.hostNetwork) && !has(object.spec.hostPID) && !has(object.spec.hostIPC) && !has(object.spec.resourceClaims) && object.spec.containers.all(c, c.image == "registry.local/pause:3.10.1" && !has(c.command) && !has(c.args) && !has(c.env) && !has(c.envFrom) && !has(c.ports) && !has(c.lifecycle) && !has(c.securityContext) && !has(c.livenessProbe) && !has(c.readinessProbe) && !has(c.startupProbe)) && object.metadata.?labels.orValue({}).all(label, label in ["app.kubernetes.io/managed-by","cluster-os.dev/placeholder"] || label.startsWith("topology.") || (oldObject != null && label in oldObject.metadata.?labels.orValue({})))))) || (request.operation == "UPDATE" && oldObject.spec.?schedulingGates.orValue([]).map(gate, gate.name) == ["cluster-os.dev/loan"] && dyn(object.spec).all(key, key in ["schedulingGates"] || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])) && dyn(oldObject.spec).all(key, key in ["schedulingGates"] || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])) && dyn(object.metadata).all(key, key in ["managedFields","generation"] || (key in dyn(object.metadata) && key in dyn(oldObject.metadata) && dyn(object.metadata)[key] == dyn(oldObject.metadata)[key])) && dyn(oldObject.metadata).all(key, key in ["managedFields","generation"] || (key in dyn(object.metadata) && key in dyn(oldObject.metadata) && dyn(object.metadata)[key] == dyn(oldObject.metadata)[key])))
+      message: slurm-operator may write only placeholder pods, and remove its scheduling gate from others
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1

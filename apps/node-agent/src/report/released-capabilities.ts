@@ -4,6 +4,7 @@ import type { NodeCapabilities } from "@cluster-os/api";
 export function releasedCapabilities({
   architecture: _architecture,
   cpuTopology: _,
+  tmpDiskMib: _tmpDiskMib,
   ...capabilities
 }: NodeCapabilities): NodeCapabilities {
   const gpuDevices = (capabilities.gpuDevices ?? [])

@@ -51,10 +51,12 @@ const STALE_MS = 30_000;
 const REJECTED_MS = 30_000;
 
 /** What can be left out of the status. Two roles first lose only their newer fields, because the operators need the rest. */
+const NEWER_CAPABILITIES = ["architecture", "tmpDiskMib"] as const;
+
 type StatusSection =
   | RoleName
   | "capabilities"
-  | "capabilities.architecture"
+  | `capabilities.${(typeof NEWER_CAPABILITIES)[number]}`
   | "timeZone"
   | "newer-storage"
   | "newer-environments";
@@ -124,10 +126,12 @@ export class Reporter {
       const sent = observed.roles.filter(({ status }) => status !== undefined).map(({ name }) => name);
       const newer = observed.capabilities.cpuTopology ? (["capabilities"] as const) : [];
       const zone = wanted.timeZone === undefined ? [] : (["timeZone"] as const);
-      // The CRD of the last release lacks only the architecture. Without the topology, SLURM would change the node's share.
-      const newest = observed.capabilities.architecture
-        ? rejectedRoles(error, ["capabilities.architecture"])
-        : [];
+      // The CRDs of the last releases lack only these. Without the topology, SLURM would change the node's share.
+      const fields = NEWER_CAPABILITIES.filter((field) => field in observed.capabilities);
+      const newest = rejectedRoles(
+        error,
+        fields.map((field) => `capabilities.${field}` as const),
+      );
       const rejected = newest.length > 0 ? newest : rejectedRoles(error, [...sent, ...newer, ...zone]);
       if (rejected.length === 0) throw error;
       logger.warn("the API server rejected the status of a role; reporting the rest", {
@@ -186,8 +190,10 @@ export class Reporter {
 
   #acceptedPartOf(capabilities: NodeCapabilities): NodeCapabilities {
     if (this.#isRejected("capabilities")) return releasedCapabilities(capabilities);
-    const { architecture: _, ...older } = capabilities;
-    return this.#isRejected("capabilities.architecture") ? older : capabilities;
+    const accepted = { ...capabilities };
+    for (const field of NEWER_CAPABILITIES)
+      if (this.#isRejected(`capabilities.${field}`)) delete accepted[field];
+    return accepted;
   }
 
   #withoutRejected(role: RoleReport): RoleReport {

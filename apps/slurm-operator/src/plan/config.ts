@@ -4,6 +4,7 @@ import {
   withLockedUsers,
   withMail,
   withManagedDatabase,
+  withMemoryBesideLoans,
   withPriorities,
   withUserLimits,
 } from "@cluster-os/slurm";
@@ -15,7 +16,7 @@ export interface PlannedConfig {
   readonly accounting: AccountingMode;
 }
 
-/** Adds mail, users' limits and locks, the managed database and priorities to a rendered configuration. `present` is the one that the nodes have now. */
+/** Adds mail, users' limits and locks, the managed database, priorities and the default memory to a rendered configuration. `present` is the one that the nodes have now. */
 export function withServices(
   rendered: SlurmConfig,
   { spec, nodeInfos }: { readonly spec: SlurmClusterSpec; readonly nodeInfos: readonly NodeInfo[] },
@@ -23,8 +24,6 @@ export function withServices(
 ): PlannedConfig {
   const accounting = accountingMode(spec, nodeInfos, managedClusterOf(present?.files ?? {}) !== undefined);
   const config = withUserLimits(withMail(rendered, spec), spec);
-  return {
-    config: withLockedUsers(withPriorities(accounting === "Managed" ? withManagedDatabase(config) : config)),
-    accounting,
-  };
+  const ordered = withPriorities(accounting === "Managed" ? withManagedDatabase(config) : config);
+  return { config: withLockedUsers(withMemoryBesideLoans(ordered)), accounting };
 }

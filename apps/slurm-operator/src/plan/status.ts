@@ -1,4 +1,5 @@
 import {
+  LOAN_GATE,
   RECOVER_EPOCH_ANNOTATION,
   setCondition,
   SLURM_CLUSTER_NAME,
@@ -85,6 +86,7 @@ export function planStatus(observed: StatusObserved): SlurmClusterStatus {
       },
     }),
     ...(sharing && { sharing }),
+    ...(sharing === "Pool" && { schedulingGate: LOAN_GATE }),
     ...(storageCaches && { storageCaches }),
     ...(observed.isMpiDirect === true && { mpiNetwork: planMpiNetwork(members) }),
     ...withSwitchDrains(observed.confinement, drains, members),

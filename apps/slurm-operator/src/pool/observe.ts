@@ -2,10 +2,12 @@ import {
   parseQuantity,
   podSizeOf,
   readPlaceholder,
+  SLURM_CLUSTER_NAME,
   type ClusterNodeObject,
   type ClusterUserObject,
+  type SlurmClusterObject,
 } from "@cluster-os/api";
-import type { Node, Store } from "@cluster-os/kube";
+import type { KubeObject, Node, Store } from "@cluster-os/kube";
 import type { BorrowObserved } from "@cluster-os/slurm";
 import { compareText } from "@cluster-os/std";
 import { allows } from "./constraints.ts";
@@ -16,6 +18,7 @@ export interface PoolStores {
   readonly nodes: Store<Node>;
   readonly clusterNodes: Store<ClusterNodeObject>;
   readonly clusterUsers: Store<ClusterUserObject>;
+  readonly slurmClusters: Pick<Store<KubeObject & Pick<SlurmClusterObject, "status">>, "get">;
 }
 
 /** Translates the cached objects for the plan. A node is in the pool if its node-agent reports one. */
@@ -32,18 +35,22 @@ export function observePool(stores: PoolStores): Pick<BorrowObserved, "nodes" | 
     .toSorted((one, other) => compareText(ageOf(one), ageOf(other)))
     .flatMap((pod) => (pod.summary ? { ...pod.summary, pod: poolPodOf(pod, pod.summary, users) } : []));
   const byNode = Map.groupBy(pods, ({ node }) => node);
+  const isConfined = stores.slurmClusters.get(SLURM_CLUSTER_NAME)?.status?.jobConfinement?.mode === "Enabled";
   const nodes = stores.clusterNodes.list().flatMap(({ metadata: { name }, status }) => {
     const allocatable = stores.nodes.get(name)?.status?.allocatable;
     if (!status?.slurm?.pool || !allocatable) return [];
+    // Confined jobs get whole cores.
+    const cores = isConfined ? status.capabilities?.cpuTopology?.cores : undefined;
     return {
       name,
+      threads: cores ? Math.max(1, Math.floor(status.slurm.pool.cpus / cores)) : 1,
       allocatable: podSizeOf(allocatable),
       status: status.slurm.pool,
       placeholder: readPlaceholder(placeholders.get(name)),
       pods: (byNode.get(name) ?? []).map(({ pod }) => pod),
     };
   });
-  const waiting = pods.flatMap(({ pod, constraints, requests }) => {
+  const waiting = pods.flatMap(({ pod, constraints, requests, isGated }) => {
     if (!constraints) return [];
     const accepts = (name: string): boolean => {
       const node = stores.nodes.get(name);
@@ -51,7 +58,7 @@ export function observePool(stores: PoolStores): Pick<BorrowObserved, "nodes" | 
         node !== undefined && allows(constraints, node) && hasOthers(node, byNode.get(name) ?? [], requests)
       );
     };
-    return { ...pod, accepts };
+    return { ...pod, accepts, isGated };
   });
   return { nodes, waiting };
 }

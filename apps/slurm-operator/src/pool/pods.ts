@@ -1,5 +1,5 @@
 /** Reads what a pod requests, as the scheduler counts it. */
-import { NAMESPACE, parseQuantity, PLACEHOLDER_PRIORITY_CLASS } from "@cluster-os/api";
+import { LOAN_GATE, NAMESPACE, parseQuantity, PLACEHOLDER_PRIORITY_CLASS } from "@cluster-os/api";
 import { keyOf, RESOURCES, type KubeObject, type Resource } from "@cluster-os/kube";
 import type { PoolPod } from "@cluster-os/slurm";
 import type { Constraints } from "./constraints.ts";
@@ -21,7 +21,9 @@ export interface PodSummary {
   readonly isSystem: boolean;
   readonly isNotebook: boolean;
   readonly group: string | undefined;
-  /** Present while the pod is unschedulable for lack of CPUs or memory. */
+  /** Only the pool's scheduling gate holds it. */
+  readonly isGated: boolean;
+  /** Present while the pod lacks CPUs or memory, and from its gate to the scheduler's first attempt. */
   readonly constraints: Constraints | undefined;
 }
 
@@ -30,6 +32,7 @@ export interface Pod extends KubeObject {
     Pick<Container, "resources" | "securityContext"> & {
       readonly nodeName?: string;
       readonly priorityClassName?: string;
+      readonly schedulingGates?: readonly { readonly name: string }[];
       readonly overhead?: Quantities;
       readonly containers?: readonly Container[];
       readonly initContainers?: readonly Container[];
@@ -54,11 +57,13 @@ export function trimPod(pod: Pod): Pod {
   const { apiVersion, kind, spec = {}, status } = pod;
   const { labels, annotations: _, ownerReferences, ...metadata } = pod.metadata;
   if (status?.phase === "Succeeded" || status?.phase === "Failed") return { apiVersion, kind, metadata };
-  const { nodeName, nodeSelector, affinity, tolerations } = spec;
+  const { nodeName, nodeSelector, affinity, tolerations, schedulingGates = [] } = spec;
   const scheduled = status?.conditions?.find(({ type }) => type === "PodScheduled");
+  const isGated = schedulingGates.length === 1 && schedulingGates[0]?.name === LOAN_GATE;
+  const isReleased = schedulingGates.length === 0 && scheduled?.reason === "SchedulingGated";
   const isWaiting =
     (nodeName ?? metadata.deletionTimestamp) === undefined &&
-    /Insufficient (cpu|memory)\b/.test(scheduled?.message ?? "");
+    (isGated || isReleased || /Insufficient (cpu|memory)\b/.test(scheduled?.message ?? ""));
   const summary: PodSummary = {
     node: nodeName,
     requests: requestsOf(pod),
@@ -66,6 +71,7 @@ export function trimPod(pod: Pod): Pod {
     isSystem: spec.priorityClassName?.startsWith("system-") === true,
     isNotebook: labels?.["component"] === "singleuser-server",
     group: ownerReferences?.find(({ controller }) => controller)?.uid,
+    isGated,
     constraints: isWaiting ? { nodeSelector, affinity, tolerations } : undefined,
   };
   return { apiVersion, kind, metadata, summary };

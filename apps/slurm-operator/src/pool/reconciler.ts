@@ -53,14 +53,17 @@ export class PoolReconciler {
       .filter((pod) => isPlaceholder(pod) && pod.metadata.deletionTimestamp === undefined)
       .filter((pod) => !pooled.has(pod.spec?.nodeName ?? "") || !readPlaceholder(pod));
     const writes = [...plan.writes].filter(([node, { kind }]) => kind !== "create" || this.#mayCreate(node));
+    const released = pods.list().filter(({ metadata }) => plan.released.has(metadata.uid ?? ""));
     // All requests start before the cache can change, so each carries the version that was planned from.
     await Promise.all(
       [
         ...obsolete.slice(0, CONCURRENT_WRITES).map((pod) => this.#delete(pod, signal)),
         ...writes.slice(0, CONCURRENT_WRITES).map(([node, write]) => this.#write(node, write, signal)),
+        ...released.map((pod) => this.#removeGate(pod, signal)),
       ].map((request) => request.catch(when(isOutdated, undefined))),
     );
-    if (plan.writes.size + plan.timers.unusedSince.size > 0) return again(RECHECK_MS);
+    const { unusedSince, gates } = plan.timers;
+    if (plan.writes.size + unusedSince.size + (gates?.held.size ?? 0) > 0) return again(RECHECK_MS);
     return plan.notices.size > 0 ? again(60_000) : DONE;
   };
 
@@ -78,6 +81,14 @@ export class PoolReconciler {
       preconditions: { uid: metadata.uid ?? "" },
       signal,
     });
+  }
+
+  #removeGate({ metadata }: Pod, signal: AbortSignal): Promise<unknown> {
+    const patch = {
+      metadata: { resourceVersion: metadata.resourceVersion },
+      spec: { schedulingGates: null },
+    };
+    return this.#options.client.patch(PODS, metadata, patch, { signal });
   }
 
   #write(node: string, write: PlaceholderWrite, signal: AbortSignal): Promise<unknown> {

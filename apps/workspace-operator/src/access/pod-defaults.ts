@@ -1,4 +1,9 @@
-import { userMemoryDefaults, userPodDefaults, WORKSPACE_OPERATOR_NAME } from "@cluster-os/api";
+import {
+  loanGatePolicy,
+  userMemoryDefaults,
+  userPodDefaults,
+  WORKSPACE_OPERATOR_NAME,
+} from "@cluster-os/api";
 import { when, type KubeObject, type Resource } from "@cluster-os/kube";
 import { again } from "@cluster-os/reconcile";
 import type { WorkspaceContext } from "../context.ts";
@@ -12,11 +17,11 @@ function resourceOfPolicy({ apiVersion, kind }: KubeObject): Resource {
   return { group, version, kind, plural, namespaced: false };
 }
 
-/** Keeps the defaults for users' pods in step with the admission policy, which an upgrade can tighten. */
+/** Applies the mutating policies. The defaults for users' pods follow the admission policy, which an upgrade can tighten. */
 export function addPodDefaultsController({ client, addController }: WorkspaceContext): void {
   const controller = addController("pod-defaults", async (_, signal) => {
     const options = { fieldManager: WORKSPACE_OPERATOR_NAME, force: true, signal };
-    for (const object of [...userPodDefaults(), ...userMemoryDefaults()])
+    for (const object of [...userPodDefaults(), ...userMemoryDefaults(), ...loanGatePolicy()])
       await client
         .apply(resourceOfPolicy(object), { ...object }, options)
         .catch(when(({ status }) => status === 404, undefined));

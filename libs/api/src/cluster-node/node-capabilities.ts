@@ -58,6 +58,11 @@ export const NodeCapabilities = z.object({
     .optional()
     .describe("How the logical CPUs are arranged."),
   memory: Quantity.describe("Total memory, for example 64319Mi."),
+  tmpDiskMib: z
+    .int()
+    .min(1)
+    .optional()
+    .describe("Size of the file system of the jobs' TMPDIR in MiB, rounded down to whole GiB."),
   gpus: z.int().min(0).describe("Number of compute-capable GPUs, excluding integrated graphics."),
   gpuDevices: listMap(Gpu, ["address"], 64, "GPUs of the node."),
   disks: listMap(Disk, ["name"], 256, "Disks, excluding partitions, RAM disks and loop devices."),

@@ -7,6 +7,7 @@ import { slurmConfigName } from "./names.ts";
 export const SlurmNodeSettings = z.object({
   cpus: z.int().min(1).describe("Logical CPUs that jobs may use."),
   memoryMib: z.int().min(1).describe("Memory that jobs may use, in MiB."),
+  tmpDiskMib: z.int().min(1).optional().describe("The most that a job can request with --tmp, in MiB."),
   features: z
     .array(z.string())
     .describe("SLURM features, sorted: the node's architecture and those that assign it to partitions."),

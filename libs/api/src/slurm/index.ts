@@ -2,6 +2,7 @@ export * from "./config.ts";
 export * from "./database-login.ts";
 export * from "./keys.ts";
 export * from "./lease.ts";
+export * from "./loan-gate.ts";
 export * from "./names.ts";
 export * from "./placeholder.ts";
 export * from "./rest.ts";

@@ -12,6 +12,8 @@ export interface PoolPod extends PodSize, Pick<Loan, "comment" | "owner"> {
 
 export interface PoolNode {
   readonly name: string;
+  /** SLURM allocates this many CPUs at a time. The default is 1. */
+  readonly threads?: number;
   readonly allocatable: PodSize;
   readonly status: PoolStatus;
   readonly placeholder: Placeholder | undefined;
@@ -63,12 +65,22 @@ export function isLoanOf(node: PoolNode, loan: Loan, pod: PoolPod): boolean {
   return loan.podUid === pod.uid && loan.milliCpus === pod.milliCpus && loan.memoryMib === loanMib(node, pod);
 }
 
-/** Fractions of CPUs add up over the node's `loans`, and the loan that completes a CPU holds it. */
+/** The CPUs that SLURM allocates to a job that requests `cpus`. */
+export function cpusOfCores({ threads = 1 }: PoolNode, cpus: number): number {
+  return Math.ceil(cpus / threads) * threads;
+}
+
+/**
+ * Fractions of cores add up over the node's `loans`, and the loan that completes a core holds it. Its job requests no more CPUs
+ * than the pod, because they count against the owner's limits.
+ */
 export function newLoan(node: PoolNode, loans: readonly Loan[], pod: PoolPod): Loan {
   const { uid, comment, owner, milliCpus } = pod;
-  const held = loans.reduce((sum, { cpus }) => sum + cpus, 0);
-  const missing = Math.floor(total([...loans, pod]).milliCpus / 1000) - held;
-  const cpus = Math.min(Math.max(missing, Math.floor(milliCpus / 1000)), Math.ceil(milliCpus / 1000));
+  const { threads = 1 } = node;
+  const inWholeCores = (amount: number): number => Math.floor(amount / 1000 / threads) * threads;
+  const held = loans.reduce((sum, { cpus }) => sum + cpusOfCores(node, cpus), 0);
+  const missing = inWholeCores(total([...loans, pod]).milliCpus) - held;
+  const cpus = Math.min(Math.max(missing, inWholeCores(milliCpus)), Math.ceil(milliCpus / 1000));
   return {
     id: `${uid}.${node.placeholder?.version ?? 0}`,
     podUid: uid,

@@ -3,6 +3,7 @@ import { LOANS_MAX, type Loan } from "@cluster-os/api";
 import type { Instant, Timeouts } from "@cluster-os/std";
 import {
   borrowersOn,
+  cpusOfCores,
   fits,
   isGranted,
   isLoanOf,
@@ -14,11 +15,13 @@ import {
   type PoolNode,
   type PoolPod,
 } from "./account.ts";
+import { planGates, type GatedPod, type GateTimers } from "./gates.ts";
 
-/** A pod that the scheduler cannot place for lack of CPUs or memory. */
+/** A pod that the scheduler cannot place for lack of CPUs or memory, or has not tried to place because of its gate. */
 export interface WaitingPod extends PoolPod {
   /** Whether its selectors, tolerations and devices allow a node. */
   readonly accepts: (node: string) => boolean;
+  readonly isGated?: boolean;
 }
 
 /** Passed from one plan to the next. Losing it only delays the return of loans. */
@@ -27,6 +30,7 @@ export interface BorrowTimers {
   readonly unusedSince: ReadonlyMap<string, Instant>;
   /** By pod and node: the scheduler did not use a loan there, for a reason that this plan does not evaluate. */
   readonly avoidedUntil: ReadonlyMap<string, Instant>;
+  readonly gates?: GateTimers;
 }
 
 export interface BorrowObserved {
@@ -48,6 +52,8 @@ export interface BorrowPlan {
   readonly writes: ReadonlyMap<string, PlaceholderWrite>;
   /** By the UID of a waiting pod. */
   readonly notices: ReadonlyMap<string, LoanNotice>;
+  /** The UIDs of the pods whose scheduling gate to remove. */
+  readonly released: ReadonlySet<string>;
   readonly timers: BorrowTimers;
 }
 
@@ -64,7 +70,7 @@ interface Account {
   loans: readonly Loan[];
 }
 
-type Timers = { readonly [Name in keyof BorrowTimers]: Map<string, Instant> };
+type Timers = Readonly<Record<"unusedSince" | "avoidedUntil", Map<string, Instant>>>;
 
 export function planBorrowing(observed: BorrowObserved): BorrowPlan {
   const { nodes, waiting, now } = observed;
@@ -75,7 +81,11 @@ export function planBorrowing(observed: BorrowObserved): BorrowPlan {
   const waitingByUid = new Map(waiting.map((pod) => [pod.uid, pod]));
   const accounts = nodes.map((node) => ({ node, loans: loansToKeep(node, waitingByUid, observed, timers) }));
   const notices = new Map<string, LoanNotice>();
+  const gated: GatedPod[] = [];
   for (const pod of waiting) {
+    const prospect = pod.isGated ? prospectOf(pod, accounts) : undefined;
+    if (prospect) gated.push({ uid: pod.uid, prospect });
+    if (prospect === "fits") continue;
     const notice = queue(pod, accounts, waitingByUid, timers);
     if (notice) notices.set(pod.uid, notice);
   }
@@ -84,7 +94,27 @@ export function planBorrowing(observed: BorrowObserved): BorrowPlan {
     const write = nextWrite(node, loans.slice(0, LOANS_MAX));
     if (write) writes.set(node.name, write);
   }
-  return { writes, notices, timers };
+  const { released, timers: gates } = planGates(gated, waitingByUid, observed.timers?.gates, observed);
+  return { writes, notices, released, timers: { ...timers, gates } };
+}
+
+function prospectOf(pod: WaitingPod, accounts: readonly Account[]): GatedPod["prospect"] {
+  const large = accounts.filter(({ node }) => pod.accepts(node.name) && isLargeEnough(node, pod));
+  const hasGrant = ({ node, loans }: Account): boolean =>
+    loans.some((loan) => loan.podUid === pod.uid && isGranted(node, loan));
+  const fitsNow = (account: Account): boolean => {
+    const { placeholder, pods, allocatable } = account.node;
+    if (!placeholder) return fits([...pods, pod], allocatable);
+    // Anti-affinity may keep it from the room beside another replica.
+    const isReplica = pod.group !== undefined && pods.some(({ group }) => group === pod.group);
+    const isFree = placeholder.isSettled && fits([...pods, placeholder.size, pod], allocatable);
+    return isFree && (!isReplica || hasGrant(account));
+  };
+  if (large.length === 0) return "never";
+  if (large.some(fitsNow)) return "fits";
+  // During a failover of SLURM, the room is unknown.
+  const mayLend = (account: Account): boolean => !account.node.status.free || hasRoom(account, pod);
+  return large.some((account) => hasGrant(account) || mayLend(account)) ? "borrows" : "full";
 }
 
 /** The listed loans that are still needed, and new ones for the pods that are on the node without one. */
@@ -148,14 +178,13 @@ function queue(
   const open = large.filter(
     (account) => hasQueueSlot(account, pod) && !avoidedUntil.has(`${pod.uid} ${account.node.name}`),
   );
-  const hasRoom = (account: Account): boolean => spareMib(account, pod) >= 0 && hasCpus(account, pod);
   const chosen =
-    holders.find(hasRoom) ??
+    holders.find((one) => hasRoom(one, pod)) ??
     // Replicas spread. Other pods fill one node until it has a pod for each CPU, which leaves whole nodes to jobs.
-    lowest(open.filter(hasRoom), (one) => [
-      replicasOn(one, pod, waiting) + podsPerCpu(one),
-      spareMib(one, pod),
-    ]) ??
+    lowest(
+      open.filter((one) => hasRoom(one, pod)),
+      (one) => [replicasOn(one, pod, waiting) + podsPerCpu(one), spareMib(one, pod)],
+    ) ??
     holders[0] ??
     // Jobs end sooner than pods.
     lowest(open, (one) => [total(one.loans).memoryMib - one.node.status.memoryMib, -spareMib(one, pod)]);
@@ -183,6 +212,10 @@ function ahead({ node, loans }: Account, pod: PoolPod): readonly Loan[] {
   return loans.slice(0, index < 0 ? undefined : index).filter((loan) => !isGranted(node, loan));
 }
 
+function hasRoom(account: Account, pod: PoolPod): boolean {
+  return spareMib(account, pod) >= 0 && hasCpus(account, pod);
+}
+
 /** The memory that would be free after the pod's loan. */
 function spareMib(account: Account, pod: PoolPod): number {
   const { node } = account;
@@ -194,8 +227,8 @@ function spareMib(account: Account, pod: PoolPod): number {
 /** A loan that holds no CPU still needs one to start. */
 function hasCpus(account: Account, pod: PoolPod): boolean {
   const { node, loans } = account;
-  const own = Math.max(1, newLoan(node, [], pod).cpus);
-  const needed = ahead(account, pod).reduce((sum, { cpus }) => sum + cpus, own);
+  const own = cpusOfCores(node, Math.max(1, newLoan(node, [], pod).cpus));
+  const needed = ahead(account, pod).reduce((sum, { cpus }) => sum + cpusOfCores(node, cpus), own);
   const promised = loans.filter(({ podUid, isPlaced }) => !isPlaced && podUid !== pod.uid);
   const { milliCpus } = total([...node.pods, ...promised, pod]);
   return needed <= (node.status.free?.cpus ?? 0) && milliCpus < node.allocatable.milliCpus;

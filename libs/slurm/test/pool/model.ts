@@ -195,6 +195,8 @@ export class ModelNode {
 export class Model {
   readonly nodes: readonly ModelNode[];
   waiting: PoolPod[] = [];
+  /** The UIDs of the waiting pods that have the scheduling gate. */
+  gated = new Set<string>();
   now = 0;
   plan: BorrowPlan | undefined;
   /** A filter of the scheduler that slurm-operator does not know. */
@@ -220,7 +222,7 @@ export class Model {
   runScheduler() {
     for (const candidate of this.waiting.toReversed()) {
       const chosen = this.nodes.find((one) => this.filter(one) && one.admits(candidate));
-      if (!chosen) continue;
+      if (!chosen || this.gated.has(candidate.uid)) continue;
       this.remove(candidate);
       chosen.pods = [...chosen.pods, candidate];
     }
@@ -242,7 +244,11 @@ export class Model {
 
   runOperator() {
     const nodes = this.#cached.nodes.map((one, index) => ({ ...one, status: this.#statuses[index]! }));
-    const waiting = this.#cached.waiting.map((one) => ({ ...one, accepts: () => true }));
+    const waiting = this.#cached.waiting.map((one) => ({
+      ...one,
+      accepts: () => true,
+      isGated: this.gated.has(one.uid),
+    }));
     this.plan = planBorrowing({
       nodes,
       waiting,
@@ -250,6 +256,7 @@ export class Model {
       now: this.now,
       timeouts: Timeouts.DEFAULT,
     });
+    for (const uid of this.plan.released) this.gated.delete(uid);
     for (const [index, one] of this.nodes.entries()) {
       const write = this.plan.writes.get(one.name);
       if (write) one.write(write, nodes[index]?.placeholder?.version);

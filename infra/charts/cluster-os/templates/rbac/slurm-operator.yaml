@@ -34,6 +34,10 @@ rules:
   - apiGroups: [""]
     resources: [nodes, pods]
     verbs: [list, watch]
+  # admission-policies.yaml limits this to removing its scheduling gate.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [patch]
   # A pod that waits for a loan gets events in its own namespace.
   - apiGroups: [events.k8s.io]
     resources: [events]

@@ -50,7 +50,7 @@ rules:
     verbs: [list, watch, create, patch]
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingadmissionpolicies, mutatingadmissionpolicybindings]
-    resourceNames: [cluster-os-user-pods, cluster-os-user-memory]
+    resourceNames: [cluster-os-user-pods, cluster-os-user-memory, cluster-os-loan-gate]
     verbs: [create, patch]
   - apiGroups: [""]
     resources: [resourcequotas]

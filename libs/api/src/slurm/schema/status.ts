@@ -117,6 +117,13 @@ export const SlurmClusterStatusSchema = z
       .optional()
       .describe("State of the SLURM configuration."),
     sharing: z.enum(["Pool", "Fixed"]).optional().describe("The sharing mode in effect."),
+    schedulingGate: z
+      .string()
+      .max(64)
+      .optional()
+      .describe(
+        "The gate that new pods with a priority get, and that slurm-operator removes. Only in a pool.",
+      ),
     storageCaches: z
       .enum(["Scaled", "Minimal"])
       .optional()

@@ -4,9 +4,11 @@ import { runProgram, systemUnits } from "@cluster-os/host";
 import {
   DrainRecovery,
   JOB_IDS_ARGUMENTS,
+  NODE_LIST_PATH,
   parseJobs,
   parseNodes,
   parseUnfinishedJobIds,
+  renderNodeList,
   SQUEUE_QUERY,
   summarise,
   unsavedNode,
@@ -17,7 +19,7 @@ import {
   type RunningJob,
 } from "@cluster-os/slurm";
 import { describeError, type Logger, type Timeouts } from "@cluster-os/std";
-import { systemClock } from "@cluster-os/std/drivers";
+import { systemClock, writeFileIfChanged } from "@cluster-os/std/drivers";
 import { EnvironmentFiles } from "../../environments/files.ts";
 import { tokenKeyDigest, type ControllerObserved } from "../controller.ts";
 import type { FencingObserved } from "../fencing.ts";
@@ -157,6 +159,9 @@ export async function manage(
     else logger.info("updated a SLURM node or job", { ...action });
   }
   if (actions.length > 0) nodes = await showNodes();
+  await writeFileIfChanged(NODE_LIST_PATH, renderNodeList(nodes), { mode: 0o644 }).catch((error: unknown) =>
+    logger.warn("cannot list the nodes for slurmctld's submit hook", { error: describeError(error) }),
+  );
   const { counts, running } = queue;
   const wereSaved = await ensureNodesSaved(nodes, timeouts, signal);
   await ensureStartsSaved(running, query, timeouts, signal);
