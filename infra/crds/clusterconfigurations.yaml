@@ -580,6 +580,54 @@ spec:
                       - name
                       - digest
                       - sizeBytes
+                mounts:
+                  description: NFS and SMB shares that every node mounts. A share's password is in the Secret `mounts` of the namespace `cluster-os`, under the share's name. `cluster-os mount add` writes both.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 32
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^[a-z0-9][a-z0-9_-]*$")
+                            message: must have only lowercase letters, digits, _ and -, and start with a letter or digit
+                        description: The share appears at `/nas/NAME`.
+                      source:
+                        type: string
+                        minLength: 1
+                        maxLength: 255
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^(([A-Za-z0-9][A-Za-z0-9._-]*|\[[0-9A-Fa-f:]+\]):\/[\p{L}\p{M}\p{N} ._$@+=()&~/-]*|\/\/[A-Za-z0-9][A-Za-z0-9._-]*\/[\p{L}\p{M}\p{N} ._$@+=()&~/-]+)$")
+                            message: must be HOST:/PATH for NFS or //HOST/SHARE for SMB, with only letters, digits, spaces and ._$@+=()&~/- in the path
+                        description: "`HOST:/PATH` for NFS, or `//HOST/SHARE` for SMB."
+                      readOnly:
+                        description: Whether writing is refused.
+                        type: boolean
+                      username:
+                        description: "SMB: the account on the NAS that all users share. Default: guest access."
+                        type: string
+                        minLength: 1
+                        maxLength: 128
+                        x-kubernetes-validations:
+                          - rule: self.matches(r"^([A-Za-z0-9._-]+\\)?[A-Za-z0-9._@ -]+$")
+                            message: must be USER or DOMAIN\USER, with only letters, digits, spaces and ._@-
+                      group:
+                        description: "SMB: the group that may use the share. Default: every user."
+                        type: string
+                        maxLength: 30
+                        pattern: ^[a-z]([a-z0-9-]{0,28}[a-z0-9])?$
+                    required:
+                      - name
+                      - source
+                    x-kubernetes-validations:
+                      - rule: self.source.startsWith('//') || !(has(self.username) || has(self.group))
+                        message: only an SMB share has a username or a group; an NFS server checks each user's own IDs
                 environments:
                   description: How software environments are built and kept.
                   type: object

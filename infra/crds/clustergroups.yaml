@@ -54,6 +54,12 @@ spec:
             spec:
               type: object
               properties:
+                gid:
+                  description: "GID on every node, for example to match an NFS server's. Default: the GID that this name had before, or else an unused one from 10000. Immutable."
+                  type: integer
+                  minimum: 1000
+                  maximum: 59999
+                  format: int64
                 quota:
                   description: "Size limit of the project folder. Default: none."
                   type: string
@@ -62,6 +68,9 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r"^[1-9][0-9]{0,5}(Mi|Gi|Ti)$")
                       message: a size is a whole number with Mi, Gi or Ti, for example 50Gi
+              x-kubernetes-validations:
+                - rule: has(self.gid) == has(oldSelf.gid) && (!has(self.gid) || self.gid == oldSelf.gid)
+                  message: gid cannot be added, changed or removed, because the group's files are owned by it
               default: {}
             status:
               type: object

@@ -1413,6 +1413,41 @@ spec:
                   required:
                     - state
                     - hasTraefik
+                mounts:
+                  description: State of each share of the ClusterConfiguration's `spec.mounts` on the node.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 32
+                        description: The share's name.
+                      state:
+                        type: string
+                        enum:
+                          - Pending
+                          - Mounted
+                          - Failed
+                          - Unavailable
+                        description: "`Failed`: it cannot be mounted. `Unavailable`: it is mounted, but the NAS does not serve it."
+                      message:
+                        description: The cause of `Failed` or `Unavailable`.
+                        type: string
+                        maxLength: 1024
+                      observedGeneration:
+                        type: integer
+                        minimum: 0
+                        description: The generation of the ClusterConfiguration.
+                        format: int64
+                    required:
+                      - name
+                      - state
+                      - observedGeneration
                 environments:
                   description: State of software environments on the node. Absent without the package cluster-os-environments.
                   type: object

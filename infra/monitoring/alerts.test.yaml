@@ -32,6 +32,7 @@ tests:
       - { series: 'cluster_os_storage_condition{condition="NearFull"}', values: 0x20 1x20 }
       - { series: 'cluster_os_storage_osd_up{node="a"}', values: 1x20 1x20 }
       - { series: "cluster_os_hub_ready", values: 1x20 0x20 }
+      - { series: 'cluster_os_mount_available{name="data"}', values: 1x20 0x20 }
       - { series: 'cluster_os_storage_osd_up{node="dead"}', values: _x21 0x20 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 19m, exp_samples: [] }
@@ -53,6 +54,7 @@ tests:
           - { labels: '{alertname="SlurmNodesDown"}', value: 1 }
           - { labels: '{alertname="StorageUnavailable"}', value: 1 }
           - { labels: '{alertname="StorageDegraded"}', value: 1 }
+          - { labels: '{alertname="MountUnavailable"}', value: 1 }
           - { labels: '{alertname="StorageAlmostFull"}', value: 1 }
           - { labels: '{alertname="HubNotReady"}', value: 1 }
   - name: the hub's certificate is about to expire after 20 minutes, and has expired after 40

@@ -130,6 +130,13 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "the shared file system is not available; turn on any node that is off, and run cluster-os doctor"
+      - alert: MountUnavailable
+        expr: count by (name) (cluster_os_mount_available == 0) unless on () cluster_os_starting == 1
+        for: 2m
+        keep_firing_for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "/nas/{{ $labels.name }} does not work on some or all nodes; check the NAS, and run cluster-os mount list"
       - alert: StorageDegraded
         expr: max(cluster_os_storage_condition{condition="Redundant"}) == 0 and count(max by (node) (cluster_os_storage_osd_up)) > 1 unless on () cluster_os_starting == 1
         for: 15m

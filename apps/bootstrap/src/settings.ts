@@ -15,6 +15,8 @@ export interface Settings {
   readonly operationRecordPath: string;
   /** Exists while this node has left its cluster, and then prevents bootstrap's unit from starting. */
   readonly departurePath: string;
+  /** The shares that node-agent has stored. Each is unmounted when its file is deleted. */
+  readonly mountsDirectory: string;
   /** Encrypted etcd snapshots. */
   readonly snapshotsDirectory: string;
   /** node-agent's replicas of SLURM's state. */
@@ -50,6 +52,7 @@ export function settingsUnder(roots: {
     clusterConfigurationPath: join(roots.state, "state/cluster-configuration.json"),
     operationRecordPath: join(roots.state, "kubernetes/act.json"),
     departurePath: join(roots.state, "left"),
+    mountsDirectory: `${roots.state}-mounts`,
     snapshotsDirectory: join(roots.state, "snapshots"),
     replicasDirectory: join(roots.state, "replicas"),
     archiveDirectory: join(roots.state, "set-aside"),

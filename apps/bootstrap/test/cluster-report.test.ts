@@ -45,6 +45,13 @@ describe("a live node's problems", () => {
     expect(kinds({ poll: { failures: 2, error: "" } })).to.deep.equal(["node-unresponsive"]);
   });
 
+  it("name a share that does not work, while the node's report is current", () => {
+    const share = { name: "a", state: "Mounted", observedGeneration: 1 } as const;
+    const mounts = [share, { ...share, name: "b", state: "Failed", message: "denied" } as const];
+    expect(kinds({ status: { conditions: [READY], mounts } })).to.deep.equal(["mount-unavailable"]);
+    expect(kinds({ status: { conditions: [], mounts } })).to.deep.equal(["node-not-ready"]);
+  });
+
   it("name a stalled /home and a node that SLURM cannot use, but not a drained one", () => {
     expect(kinds(having(condition("StorageMounted", "False")))).to.deep.equal(["home-unavailable"]);
     expect(kinds(having(condition("SlurmRegistered", "Unknown")))).to.deep.equal(["slurm-node-down"]);

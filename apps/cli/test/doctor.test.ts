@@ -151,6 +151,16 @@ const CASES: readonly Case[] = [
     expected: ["cannot-join error: n-d: no swap"],
   },
   {
+    name: "a share that does not work",
+    facts: facts({
+      cluster: {
+        ...clusterStatus(),
+        problems: [{ kind: "mount-unavailable", node: "n-d", message: "/nas/a" }],
+      },
+    }),
+    expected: ["mount-unavailable warning: n-d: /nas/a"],
+  },
+  {
     name: "a damaged backup",
     facts: facts({ backups: "none yet; the backup repository is damaged" }),
     expected: ["backup-damaged error: the backup repository is damaged"],

@@ -13,6 +13,7 @@ describe("group: input", () => {
     "group add sudo": "reserved for a system group",
     "group add docker": "reserved for a system group",
     "group add lab --quota 5": "for example 50Gi",
+    "group add lab --gid 100": "from 1000 to 59999",
     "group add-member lab": "USER is missing",
   }))
     it(`rejects \`${line}\` before it contacts the cluster`, async () => {
@@ -87,6 +88,13 @@ describe("group: with a real API server", function () {
     expect(await run("add-member lab grace ada_l")).to.match(/^lab +10001 .* Ready +ada_l, grace$/m);
     expect(await change("remove-member lab grace")).to.deep.include({ members: ["ada_l"], state: "Pending" });
     expect(await change("quota lab none")).to.not.have.property("quota");
+  });
+
+  it("stores a chosen GID, which cannot change", async () => {
+    await change("add imaging --gid 2000");
+    const patch = (gid: number) => kubectl(`patch cgrp imaging --type=merge -p {"spec":{"gid":${gid}}}`);
+    await patch(2000);
+    expect(await patch(2001).catch(describeError)).to.include("gid cannot be added, changed or removed");
   });
 
   it("leaves no members for a later group of the same name", async () => {

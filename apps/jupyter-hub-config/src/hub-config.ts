@@ -58,6 +58,8 @@ export interface HubOidc {
 
 export interface HubConfig extends HubSite {
   readonly version: 1;
+  /** Says that the admission policy allows /nas. The hub's code comes from its node, which may be upgraded first. */
+  readonly mountsNas: true;
   readonly nodeSelector: Readonly<Record<string, string>>;
   readonly profiles: readonly HubProfile[];
   /** Absent if idle servers keep running. */
@@ -72,6 +74,7 @@ export function hubConfig(spec: JupyterHubSpec, site: HubSite): HubConfig {
   const oidc = spec.authenticator?.oidc;
   return {
     version: 1,
+    mountsNas: true,
     notebookImage: site.notebookImage,
     accountsUrl: site.accountsUrl,
     hubConnectUrl: site.hubConnectUrl,

@@ -20,6 +20,7 @@ import { queryTimeouts } from "./drivers/timeout-scale.ts";
 import { openAccountsRole } from "./roles/accounts/index.ts";
 import { openEnvironmentsRole } from "./roles/environments/index.ts";
 import { frontDoorRoles } from "./roles/ingress/role.ts";
+import { openMountsRole } from "./roles/mounts/role.ts";
 import { openSlurmRole } from "./roles/slurm/index.ts";
 import { openStorageRole } from "./roles/storage/index.ts";
 
@@ -65,6 +66,7 @@ await runAgent(
       storage: openStorageRole,
       ...frontDoorRoles(),
       environments: openEnvironmentsRole,
+      mounts: openMountsRole,
     },
     timeouts,
     ...shared,

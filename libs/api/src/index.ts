@@ -188,6 +188,7 @@ export {
   FRONT_DOOR_URL,
   frontDoorAgentRules,
   FrontDoorSpec,
+  gidConflict,
   groupLedgerName,
   GroupName,
   hasDottedName,
@@ -581,6 +582,22 @@ export {
   NodeStatus,
   Problem,
 } from "./node-status.ts";
+export {
+  isMountPassword,
+  MOUNT_PASSWORD_RULE,
+  MOUNT_PROGRAM,
+  MOUNTS_DIRECTORY,
+  renderMountFile,
+} from "./mounts/file.ts";
+export {
+  isSmb,
+  MAX_MOUNTS,
+  Mount,
+  mountProblems,
+  Mounts,
+  MOUNTS_SECRET,
+  MountStatus,
+} from "./mounts/spec.ts";
 export { agentAccessObjects } from "./objects/agent-access.ts";
 export { agentPolicyObjects } from "./objects/agent-policy.ts";
 export { auditObject, readAuditObject, recordPolicyObjects } from "./objects/audit.ts";

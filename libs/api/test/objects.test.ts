@@ -3,7 +3,9 @@ import {
   agentAccessObjects,
   baseObjects,
   clusterNodeObject,
+  CLUSTER_CONFIGURATION_NAME,
   DIRECTORIES_CONFIG_MAP,
+  MOUNTS_SECRET,
   ENVIRONMENTS_CONFIG_MAP,
   FRONT_DOOR_SECRET,
   INGRESS_ROUTES,
@@ -60,6 +62,8 @@ describe("objects", () => {
     );
     expect(rules).to.have.length.greaterThan(0);
     const shared = [
+      CLUSTER_CONFIGURATION_NAME,
+      MOUNTS_SECRET.name,
       USER_ACCOUNTS_SECRET,
       DIRECTORIES_CONFIG_MAP,
       ENVIRONMENTS_CONFIG_MAP,

@@ -1,3 +1,4 @@
+import { rm } from "node:fs/promises";
 import { describeError } from "@cluster-os/std";
 import type { FirewallModule } from "../firewall/module.ts";
 import type { KubernetesModule } from "../kubernetes/module.ts";
@@ -83,7 +84,10 @@ function createDeparture(
     }),
     retire: (retiring) => description.update({ retiring }),
     stopLoops,
-    leaveKubernetes: (signal) => kubernetes.leave(signal),
+    leaveKubernetes: async (signal) => {
+      await kubernetes.leave(signal);
+      await rm(settings.mountsDirectory, { recursive: true, force: true });
+    },
     flushStorage: () => flushStorage(context.logger),
     departurePath: settings.departurePath,
     announceDeparture: () => feed({ kind: "leave" }),

@@ -40,6 +40,7 @@ const CLUSTER_COMMANDS: CommandTable = {
     uncordon: async () => (await import("./drain.ts")).uncordon,
     shutdown: async () => (await import("./shutdown.ts")).shutdown,
     storage: async () => (await import("./storage.ts")).storage,
+    mount: async () => (await import("./mount.ts")).mount,
     gpu: async () => (await import("./gpu.ts")).gpu,
     upgrade: async () => (await import("./upgrade.ts")).upgrade,
     plan: async () => (await import("./plan.ts")).plan,

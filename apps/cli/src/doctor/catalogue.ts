@@ -293,6 +293,12 @@ export const CATALOGUE = {
     means: "the page cannot be opened at that node's address, or at cluster-os.local",
     remedy: "follow the advice in the message, and use another node's address meanwhile",
   },
+  "mount-unavailable": {
+    severity: "warning",
+    means: "programs that use this share of the NAS wait or fail on that node",
+    remedy:
+      "check that the NAS is on and serves the share to the node's address; after a change of its password, run `cluster-os mount add` again",
+  },
   "gpu-without-driver": {
     severity: "warning",
     means: "SLURM does not offer this GPU to jobs",

@@ -9,7 +9,7 @@ import { checkEnvironments } from "./checks/environments.ts";
 import { checkJupyter } from "./checks/jupyter.ts";
 import { checkKernel, checkResources } from "./checks/host.ts";
 import { checkDiscovery, checkLinks, checkMembers, checkMesh, checkPaths } from "./checks/network.ts";
-import { checkJoins, checkProblems } from "./checks/problems.ts";
+import { checkJoins, checkMounts, checkProblems } from "./checks/problems.ts";
 import { checkSlurmHealth } from "./checks/slurm-health.ts";
 import { checkStorage } from "./checks/storage.ts";
 import { checkUnits } from "./checks/units.ts";
@@ -41,6 +41,7 @@ const CHECKS: readonly ((facts: HostFacts, others: readonly HostFacts[]) => read
   checkAccounts,
   checkEnvironments,
   checkJupyter,
+  checkMounts,
 ];
 
 /**

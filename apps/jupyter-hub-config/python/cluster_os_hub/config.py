@@ -66,6 +66,7 @@ class HubConfig(Model):
     subdomain_host: str | None = None
     is_pooled: bool = False
     pods_borrow: bool = False
+    mounts_nas: bool = False
 
 
 def read_config(path: Path) -> HubConfig:

@@ -67,6 +67,9 @@ def pod_settings(cluster: Cluster, launch: Launch) -> dict[str, Any]:
             for file in files
         ),
     ]
+    if cluster.config.mounts_nas:
+        volumes.append({"name": "nas", "hostPath": {"path": "/nas", "type": "DirectoryOrCreate"}})
+        mounts.append({"name": "nas", "mountPath": "/nas", "mountPropagation": "HostToContainer"})
     container: dict[str, Any] = {"terminationMessagePolicy": "FallbackToLogsOnError"}
     if profile.image is None:
         volumes.append({"name": "server", "hostPath": {"path": tree, "type": "Directory"}})

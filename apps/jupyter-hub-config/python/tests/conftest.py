@@ -18,6 +18,6 @@ PROFILES = [
 def hub(tmp_path_factory):
     """Shared by the tests, each of which has its own users."""
     with closing(
-        Hub(tmp_path_factory.mktemp("hub"), profiles=PROFILES, isPooled=True, podsBorrow=True)
+        Hub(tmp_path_factory.mktemp("hub"), profiles=PROFILES, isPooled=True, podsBorrow=True, mountsNas=True)
     ) as running:
         yield running.wait()

@@ -166,6 +166,7 @@ def test_a_pod_has_the_users_uid_and_no_privileges(hub):
     assert container["securityContext"] == identity | unprivileged
     assert (spec["automountServiceAccountToken"], spec["activeDeadlineSeconds"]) == (False, 60)
     paths = {one["hostPath"]["path"]: one["hostPath"]["type"] for one in spec["volumes"] if "hostPath" in one}
+    assert paths.pop("/nas") == "DirectoryOrCreate"
     assert paths == {"/home": "Directory", "/shared": "Directory", str(hub.environments): "DirectoryOrCreate"}
     [mount] = [one for one in container["volumeMounts"] if one["name"] == "environments"]
     assert (mount["readOnly"], mount["mountPropagation"]) == (True, "HostToContainer")

@@ -23,6 +23,7 @@ const ROLE_CONDITIONS: Readonly<Record<RoleName, readonly string[]>> = {
   environments: [ENVIRONMENTS_READY_CONDITION],
   ingress: [],
   jupyter: [],
+  mounts: [],
   slurm: ["SlurmRegistered"],
   storage: [STORAGE_MOUNTED_CONDITION],
 };

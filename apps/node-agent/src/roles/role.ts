@@ -6,7 +6,7 @@ import type { Clock, Logger, Rng, Timeouts } from "@cluster-os/std";
 import type { Credentials } from "../access.ts";
 
 /** A role's name is also its field in the ClusterNode's status. */
-export type RoleName = "accounts" | "environments" | "ingress" | "jupyter" | "slurm" | "storage";
+export type RoleName = "accounts" | "environments" | "ingress" | "jupyter" | "mounts" | "slurm" | "storage";
 
 /** A role's part of the ClusterNode's status: `{ storage: ... }` for the role `storage`, or `{}` to report nothing. */
 export type RoleStatus = Partial<Pick<ClusterNodeStatus, RoleName>>;

@@ -2,6 +2,7 @@ import {
   ClusterUserSpecSchema,
   describeLedgerName,
   FIRST_UID,
+  gidConflict,
   groupLedgerName,
   isFromSlurmCluster,
   LAST_UID,
@@ -74,21 +75,28 @@ export function assignUids({ users, groups = [], slurmUsers, ledger, reports }: 
     if (uid !== undefined)
       claim(name, uid, table.currentConflict(name, uid) ?? table.formerConflict(name, uid));
   }
+  const groupRejections = new Map<string, Rejection>();
+  const assignGids = (some: readonly ClusterGroupObject[]): void => {
+    for (const {
+      metadata: { name },
+      spec,
+    } of some.toSorted((left, right) => (left.metadata.name < right.metadata.name ? -1 : 1))) {
+      const rejection = table.gids.has(name) ? undefined : assignGid(name, spec?.gid, table);
+      if (rejection) groupRejections.set(name, rejection);
+    }
+  };
+  assignGids(groups.filter(({ spec }) => spec?.gid !== undefined));
   for (const [name, { metadata }] of waiting()) {
     const uid = table.unusedUid();
     const message = `all UIDs from ${FIRST_UID} to ${LAST_UID} have been used; add the user again with a lower uid`;
     if (uid === undefined) rejections.set(metadata.name, { reason: "NoUidLeft", message });
     else table.assign(name, uid);
   }
-  const groupRejections = new Map<string, Rejection>();
-  for (const name of groups.map(({ metadata }) => metadata.name).sort()) {
-    const rejection = table.gids.has(name) ? undefined : assignGid(name, table);
-    if (rejection) groupRejections.set(name, rejection);
-  }
+  assignGids(groups.filter(({ spec }) => spec?.gid === undefined));
   return { uids: table.uids, owners, rejections, gids: table.gids, groupRejections, ledger: table.ledger };
 }
 
-function assignGid(group: string, table: UidTable): Rejection | undefined {
+function assignGid(group: string, chosen: number | undefined, table: UidTable): Rejection | undefined {
   // The nodes keep a removed user's account, and with it a group of the same name.
   if (table.formerUid(group) !== undefined)
     return {
@@ -97,7 +105,10 @@ function assignGid(group: string, table: UidTable): Rejection | undefined {
     };
   if (table.gids.size >= MAX_GROUPS)
     return { reason: "TooManyGroups", message: `a cluster can have ${MAX_GROUPS} groups; remove one` };
-  const gid = table.formerGid(group) ?? table.unusedUid();
+  const conflict = chosen === undefined ? undefined : gidConflict(table.ledger, group, chosen);
+  if (conflict !== undefined)
+    return { reason: "GidConflict", message: `${conflict}; remove the group, and add it again` };
+  const gid = chosen ?? table.formerGid(group) ?? table.unusedUid();
   if (gid === undefined)
     return {
       reason: "NoGidLeft",

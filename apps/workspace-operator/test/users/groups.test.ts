@@ -17,6 +17,7 @@ describe("groups: GIDs", () => {
   const ledger = (text: string) => ({ ledger: parseUidLedger(text.replaceAll(" ", "\n")) });
   const user = (name: string, uid?: number) => ({ users: [clusterUserObject(name, { uid })] });
   const existing = { groups: [{ ...lab, status: { gid: 10_000 } }] };
+  const chosen = { groups: [clusterGroupObject("lab", { gid: 10_000 })] };
   const reports = new Map([["n-a", { retained: [{ name: "@lab", uid: 10_007 }] }]]);
   const cases: Record<string, [Partial<AssignInput>, string]> = {
     "avoid the IDs of removed users and groups": [ledger("ada:10000 @old:10001"), "lab=10002"],
@@ -27,6 +28,9 @@ describe("groups: GIDs", () => {
     "are not taken by spec.users": [{ ...existing, slurmUsers: [{ name: "x", uid: 10_000 }] }, "lab=10000"],
     "never become a UID": [{ groups: [], ...ledger("@lab:10000"), ...user("ada", 10_000) }, "UidConflict"],
     "are not given to a removed user's name": [ledger("lab:10000"), "NameConflict"],
+    "can be chosen, before automatic IDs": [{ ...chosen, ...user("ada") }, "ada=10001 lab=10000"],
+    "cannot be chosen from a removed user": [{ ...chosen, ...ledger("ada:10000") }, "GidConflict"],
+    "cannot be chosen anew for the same name": [{ ...chosen, ...ledger("@lab:10005") }, "GidConflict"],
     "keep a user from taking the name": [{ ...existing, ...user("lab") }, "lab=10000 NameConflict"],
   };
   for (const [name, [input, expected]] of Object.entries(cases))

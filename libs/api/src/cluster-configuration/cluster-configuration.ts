@@ -6,6 +6,7 @@ import { DebianUpdateSettings } from "../debian-updates.ts";
 import { EnvironmentSettings, ProxySettings } from "../environments/settings.ts";
 import { HostEntries } from "../hosts.ts";
 import { ImportedImages, RegistrySettings } from "../images/index.ts";
+import { Mounts } from "../mounts/spec.ts";
 import { ApiAccess } from "../users/api-access.ts";
 import { Condition } from "../resources/condition.ts";
 import { boundedDuration } from "../resources/duration.ts";
@@ -165,6 +166,7 @@ export const ClusterConfigurationSpecSchema = z.object({
   ),
   registries: RegistrySettings.optional().describe("How nodes reach container registries."),
   importedImages: ImportedImages,
+  mounts: Mounts,
   environments: EnvironmentSettings.optional().describe("How software environments are built and kept."),
 });
 export type ClusterConfigurationSpec = z.output<typeof ClusterConfigurationSpecSchema>;

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { IngressNodeStatus } from "../addons/ingress.ts";
 import { EnvironmentsNodeStatus } from "../environments/node.ts";
 import { JupyterNodeStatus } from "../jupyter/front-door.ts";
+import { MountsNodeStatus } from "../mounts/spec.ts";
 import { StorageNodeStatus } from "../storage/node.ts";
 import { AccountsNodeStatus } from "../users/node-status.ts";
 import { Condition } from "../resources/condition.ts";
@@ -181,6 +182,7 @@ const Status = z
       "State of JupyterHub's front door on the node. Absent without the package cluster-os-jupyter.",
     ),
     ingress: IngressNodeStatus.optional().describe("Whether the node passes Ingresses on to Traefik."),
+    mounts: MountsNodeStatus,
     environments: EnvironmentsNodeStatus.optional().describe(
       "State of software environments on the node. Absent without the package cluster-os-environments.",
     ),

@@ -1,6 +1,7 @@
 import { ingressFeature } from "../addons/ingress.ts";
 import { environmentsFeature } from "../environments/feature.ts";
 import { jupyterFeature } from "../jupyter/feature.ts";
+import { mountsFeature } from "../mounts/spec.ts";
 import { slurmFeature } from "../slurm/feature.ts";
 import { storageFeature } from "../storage/feature.ts";
 import { usersFeature } from "../users/feature.ts";
@@ -20,6 +21,7 @@ export const FEATURES: readonly Feature[] = [
   jupyterFeature,
   environmentsFeature,
   ingressFeature,
+  mountsFeature,
 ];
 
 /** What all features allow the agent of a node. */

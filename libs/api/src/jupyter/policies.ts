@@ -15,7 +15,7 @@ import {
 } from "./names.ts";
 
 const TREE = "/usr/lib/cluster-os/jupyter";
-const HOST_PATHS = ["/home", "/shared", "/opt/cluster-os", TREE];
+const HOST_PATHS = ["/home", "/shared", "/nas", "/opt/cluster-os", TREE];
 
 const UID = "object.spec.?securityContext.?runAsUser.orValue(0)";
 const GROUP_FILE = 'object.metadata.?annotations[?"cluster-os.dev/group"].orValue("")';

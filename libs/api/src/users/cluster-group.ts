@@ -3,13 +3,25 @@ import { Condition } from "../resources/condition.ts";
 import { listMap } from "../resources/lists.ts";
 import type { ResourceMetadata } from "../resources/metadata.ts";
 import { apiVersionOf, type ResourceDefinition } from "../resources/resource-definition.ts";
+import { withRules } from "../resources/rules.ts";
 import { StorageSize } from "../storage/size.ts";
 import { LAST_UID, Uid } from "./fields.ts";
 import { GROUP_NAME_RULES } from "./group-fields.ts";
 
-export const ClusterGroupSpecSchema = z.object({
-  quota: StorageSize.optional().describe("Size limit of the project folder. Default: none."),
-});
+export const ClusterGroupSpecSchema = withRules(
+  z.object({
+    gid: Uid.optional().describe(
+      "GID on every node, for example to match an NFS server's. Default: the GID that this name had before, or else an unused one from 10000. Immutable.",
+    ),
+    quota: StorageSize.optional().describe("Size limit of the project folder. Default: none."),
+  }),
+  [
+    {
+      cel: "has(self.gid) == has(oldSelf.gid) && (!has(self.gid) || self.gid == oldSelf.gid)",
+      message: "gid cannot be added, changed or removed, because the group's files are owned by it",
+    },
+  ],
+);
 export type ClusterGroupSpec = z.output<typeof ClusterGroupSpecSchema>;
 
 const ClusterGroupStatusSchema = z

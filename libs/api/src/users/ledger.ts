@@ -39,3 +39,14 @@ export function isGroupLedgerName(name: string): boolean {
 export function describeLedgerName(name: string): string {
   return isGroupLedgerName(name) ? `the group ${name.slice(1)}` : `the user ${name}`;
 }
+
+/** Why a group cannot choose this GID. Users and groups share one range of IDs. */
+export function gidConflict(ledger: UidLedger, group: string, gid: number): string | undefined {
+  const own = groupLedgerName(group);
+  const other = ledger.find(({ name, uid }) => uid === gid && name !== own);
+  if (other) return `${describeLedgerName(other.name)} has or had the ID ${gid}, so choose another gid`;
+  const former = ledger.findLast(({ name }) => name === own)?.uid ?? gid;
+  return former === gid
+    ? undefined
+    : `the files of ${group} have the GID ${former}, so keep it or choose another name`;
+}

@@ -116,6 +116,14 @@ rules:
       - get
       - list
       - watch
+  - apiGroups:
+      - cluster-os.dev
+    resources:
+      - clusterconfigurations
+    verbs:
+      - get
+      - list
+      - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -69,6 +69,16 @@ rules:
       - get
       - list
       - watch
+  - apiGroups:
+      - cluster-os.dev
+    resources:
+      - clusterconfigurations
+    resourceNames:
+      - cluster
+    verbs:
+      - get
+      - list
+      - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -214,6 +224,16 @@ rules:
       - configmaps
     resourceNames:
       - ingress-routes
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - mounts
     verbs:
       - get
       - list

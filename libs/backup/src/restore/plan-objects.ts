@@ -1,11 +1,13 @@
 /** Decides what each object of a backup becomes in this cluster, and in which order. */
 import { isDeepStrictEqual } from "node:util";
 import {
+  MOUNTS_SECRET,
   NAMESPACE,
   USER_SOURCE_LABEL,
   USER_SOURCES,
   USER_UID_ANNOTATION,
   type ClusterConfigurationSpec,
+  type ClusterGroupSpec,
   type ClusterUserSpec,
   type ClusterUserStatus,
   type SlurmClusterSpec,
@@ -95,11 +97,15 @@ export function desiredObject(
       ...object,
       data: merged(partOf(saved, "data"), partOf(live, "data"), adjustments.administrators, "fill"),
     };
+  if (titleOf(saved) === `Secret ${NAMESPACE}/${MOUNTS_SECRET.name}`)
+    return { ...object, data: merged(partOf(saved, "data"), partOf(live, "data"), []) };
   switch (kindOf(saved)) {
     case "Namespace":
       return withOwnerUid(object, adjustments.uids);
     case "ClusterUser":
       return { ...object, spec: userSpec(saved, live, adjustments.uids) };
+    case "ClusterGroup":
+      return { ...object, spec: groupSpec(saved, live, adjustments.uids) };
     case "ClusterConfiguration":
       return { ...object, spec: configurationSpec(partOf(saved, "spec"), partOf(live, "spec")) };
     case "SlurmCluster":
@@ -152,6 +158,13 @@ function userSpec(saved: AnyObject, live: AnyObject | undefined, uids: readonly 
   return uid === undefined || followsSlurm ? old : { ...old, uid: changedUid(uid, uids) };
 }
 
+function groupSpec(saved: AnyObject, live: AnyObject | undefined, uids: readonly UidChange[]): Fields {
+  const old = partOf<ClusterGroupSpec>(saved, "spec");
+  const restored = old.gid === undefined ? undefined : changedUid(old.gid, uids);
+  const gid = live ? partOf<ClusterGroupSpec>(live, "spec").gid : restored;
+  return { ...without(old, ["gid"]), ...(gid !== undefined && { gid }) };
+}
+
 function configurationSpec(
   saved: Partial<ClusterConfigurationSpec>,
   live: Partial<ClusterConfigurationSpec>,
@@ -160,6 +173,7 @@ function configurationSpec(
     ...merged(saved, live, ["apiAccess", "backup", "servers"]),
     ...joined("openPorts", live.openPorts, saved.openPorts),
     ...joined("hosts", live.hosts, saved.hosts),
+    ...joined("mounts", live.mounts, saved.mounts),
     ...joined("importedImages", live.importedImages, saved.importedImages),
   };
 }

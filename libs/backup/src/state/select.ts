@@ -6,6 +6,7 @@ import {
   JUPYTERHUB_RELEASE,
   UID_LEDGER_CONFIG_MAP,
   MANAGED_BY,
+  MOUNTS_SECRET,
   NAMESPACE,
   SLURM_CLUSTER_NAME,
   slurmDatabaseLoginName,
@@ -30,6 +31,7 @@ const FROM_OWN_NAMESPACE: readonly string[] = [
     slurmDatabaseLoginName(SLURM_CLUSTER_NAME),
     slurmMailLoginName(SLURM_CLUSTER_NAME),
     ALERTS_SECRET.name,
+    MOUNTS_SECRET.name,
   ].map((name) => `Secret ${NAMESPACE}/${name}`),
 ];
 

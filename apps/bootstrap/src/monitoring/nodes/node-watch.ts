@@ -182,6 +182,14 @@ export class NodeWatch implements Disposable {
 }
 
 function trim({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
-  const { conditions = [], jupyter, ingress } = status ?? {};
-  return { ...object, status: { conditions, ...(jupyter && { jupyter }), ...(ingress && { ingress }) } };
+  const { conditions = [], jupyter, ingress, mounts } = status ?? {};
+  return {
+    ...object,
+    status: {
+      conditions,
+      ...(jupyter && { jupyter }),
+      ...(ingress && { ingress }),
+      ...(mounts && { mounts }),
+    },
+  };
 }

@@ -1,4 +1,10 @@
-import { findCondition, plainLine, type ClusterNodeStatus, type Problem } from "@cluster-os/api";
+import {
+  findCondition,
+  mountProblems,
+  plainLine,
+  type ClusterNodeStatus,
+  type Problem,
+} from "@cluster-os/api";
 import type { NodeReport } from "./report.ts";
 
 /** The kinds of problem that keep a node out of Kubernetes. */
@@ -17,11 +23,16 @@ export interface LiveNode {
   readonly status: ClusterNodeStatus | undefined;
 }
 
-/** Lists the problems of a node that gossip reports as alive: its own, and the first reason why it cannot run work. */
+/** Lists the problems of a node that gossip reports as alive: its own, the first reason why it cannot run work, and its shares'. */
 export function nodeProblems(node: LiveNode): readonly Problem[] {
   const own = node.poll?.report?.problems ?? [];
   const obstacle = own.some(({ kind }) => JOIN_PROBLEMS.includes(kind)) ? undefined : findObstacle(node);
-  return [...own, ...(obstacle ? [obstacle] : [])].map(({ kind, message }) => ({
+  const isReady = findCondition(node.status?.conditions, "Ready")?.status === "True";
+  const shares = mountProblems(isReady ? node.status?.mounts : []).map((message) => ({
+    kind: "mount-unavailable",
+    message,
+  }));
+  return [...own, ...(obstacle ? [obstacle] : []), ...shares].map(({ kind, message }) => ({
     kind: plainLine(kind, 64),
     message: plainLine(message),
   }));

@@ -2,6 +2,7 @@ import {
   ClusterGroup,
   clusterGroupObject,
   ClusterUser,
+  gidConflict,
   MAX_USER_GROUPS,
   NAMESPACE,
   parseUidLedger,
@@ -59,6 +60,8 @@ export class GroupApi {
       throw new CommandError(
         `cannot add the group ${name}: a user has or had this name; choose another name`,
       );
+    const conflict = spec.gid === undefined ? undefined : gidConflict(former, name, spec.gid);
+    if (conflict !== undefined) throw new CommandError(`cannot add the group ${name}: ${conflict}`);
     await this.#call(`add the group ${name}`, creating(GROUPS, clusterGroupObject(name, spec)));
   }
 

@@ -1,4 +1,4 @@
-import { ClusterGroupSpecSchema, GroupName, type ClusterUserObject } from "@cluster-os/api";
+import { ClusterGroupSpecSchema, GroupName, LAST_UID, type ClusterUserObject } from "@cluster-os/api";
 import { nearest } from "@cluster-os/config";
 import { CommandError, UsageError } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
@@ -14,19 +14,25 @@ const RUNNING = "Open sessions, running jobs and notebook servers keep their gro
 const add: Command = command({
   summary: "create a group; a name that was removed gets its old GID and files",
   args: "NAME [USER...]",
-  flags: { "--quota SIZE": "the size limit of the folder", ...NO_WAIT, ...OUTPUT },
+  flags: {
+    "--quota SIZE": "the size limit of the folder",
+    "--gid GID": "the GID, for example to match an NFS server's (default: an unused one)",
+    ...NO_WAIT,
+    ...OUTPUT,
+  },
   example: "genomics ada --quota 100Gi",
   async run({ args: [name, ...names], flags, print }, context) {
     const issue = GroupName.safeParse(name).error?.issues.at(-1);
     if (issue) throw new UsageError(issue.message);
     const quota = parseQuota(flags.quota ?? "none");
+    const gid = flags.gid === undefined ? undefined : parseGid(flags.gid);
     const api = await GroupApi.open(context);
     if (await api.find(name))
       throw new CommandError(`the group ${name} already exists`, {
         hint: `${context.program} group add-member ${name} USER`,
       });
     const users = await requireUsers(api, names, context);
-    await api.create(name, { quota });
+    await api.create(name, { quota, gid });
     for (const user of users) await api.setMember(name, user, true);
     const group = await (flags["no-wait"] ? requireGroup : settle)(api, name, context);
     print(group, `${renderGroups([group])}\n${RUNNING}`);
@@ -106,6 +112,12 @@ function parseQuota(quota: string): string | undefined {
   const issue = ClusterGroupSpecSchema.safeParse({ quota }).error?.issues.at(-1);
   if (issue) throw new UsageError(issue.message);
   return quota;
+}
+
+function parseGid(text: string): number {
+  const gid = Number(text);
+  if (/^\d+$/.test(text) && ClusterGroupSpecSchema.safeParse({ gid }).success) return gid;
+  throw new UsageError(`--gid must be a number from 1000 to ${LAST_UID}`);
 }
 
 async function requireUsers(

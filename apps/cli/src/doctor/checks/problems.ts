@@ -45,3 +45,10 @@ export function checkJoins({ status, cluster }: HostFacts): readonly Finding[] {
       return finding("cannot-join", plainLine(`${node}${pc && ` [${pc}]`}: ${message}`, 2000));
     });
 }
+
+/** On a server, reports the shares that do not work on a node. */
+export function checkMounts({ cluster }: HostFacts): readonly Finding[] {
+  return (cluster?.problems ?? [])
+    .filter(({ kind }) => kind === "mount-unavailable")
+    .map(({ node, message }) => finding("mount-unavailable", plainLine(`${node}: ${message}`, 2000)));
+}
