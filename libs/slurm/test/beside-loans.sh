@@ -11,11 +11,10 @@ inside sh -c "exec slurmd -D $options" >"$seen/slurmd.log" 2>&1 &
 slowly idle
 list=$root$(cat "$dir/input/path")
 run() { as ada timeout 60 srun --chdir=/ --immediate=20 "$@" 2>&1 </dev/null || true; }
-runs() { queue %T --jobs="$1" | grep RUNNING; }
 # lend CPUS MIB
 lend() {
   local id && id=$(submit root pod-loan@n-a --cpus-per-task=$(($1 > 0 ? $1 : 1)) --mem="$2")
-  slowly runs "$id"
+  slowly inside sh -c "squeue --jobs=$id --format=%T | grep RUNNING"
   [ "$1" != 0 ] || slowly inside scontrol suspend "$id"
 }
 
