@@ -2,7 +2,6 @@ import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { MOUNTS_DIRECTORY, type Mount } from "@cluster-os/api";
-import type { Instant } from "@cluster-os/std";
 import { systemClock } from "@cluster-os/std/drivers";
 import { expect } from "chai";
 import { MountsRole } from "../../src/roles/mounts/role.ts";
@@ -29,7 +28,7 @@ describe("the mounts role", () => {
         ({ value: objects[name], hasSynced: name in objects, changed: NEVER })[key];
       return new Proxy({}, { get }) as Watched<never>;
     };
-    const clock = { ...systemClock, now: () => nowMs as Instant };
+    const clock = { ...systemClock, now: () => nowMs };
     role = new MountsRole({ watch, clock }, { ensureStarted: async (unit) => void started.push(unit) }, root);
   });
   afterEach(() => rm(root, { recursive: true }));
