@@ -1,6 +1,6 @@
 import { INGRESSES_SERVED_CONDITION, POLICIES_ENFORCED_CONDITION } from "@cluster-os/api";
 import { expect } from "chai";
-import { ingressProblems } from "../src/commands/status/ingress.ts";
+import { ingressProblems } from "../src/cluster/ingress.ts";
 import { adviseAddons, checkIngresses, checkNetworkPolicies } from "../src/doctor/checks/addons.ts";
 
 describe("doctor, on load balancers and network policies", () => {

@@ -1,5 +1,5 @@
 import { ClusterConfigurationSpecSchema, findCondition, POLICIES_ENFORCED_CONDITION } from "@cluster-os/api";
-import { ingressProblems } from "../../commands/status/ingress.ts";
+import { ingressProblems } from "../../cluster/ingress.ts";
 import { finding, type Finding } from "../catalogue.ts";
 import type { HostFacts } from "../facts.ts";
 

@@ -7,8 +7,8 @@ import {
   type ClusterProblem,
 } from "@cluster-os/api";
 import { resourceOfDefinition } from "@cluster-os/kube/resource";
-import { tryApi } from "../../cluster/api-call.ts";
-import type { Host } from "../../cluster/hosts.ts";
+import { tryApi } from "./api-call.ts";
+import type { Host } from "./hosts.ts";
 
 type Kind = "ingress-unavailable" | "ingress-rejected";
 
