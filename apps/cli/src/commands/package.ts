@@ -16,12 +16,9 @@ const MAX_MISSED_POLLS = 30;
 export function withPackages(hosts: readonly HostEntry[], names: readonly string[]): HostEntry[] {
   const own = hosts.find(({ name }) => name === ENTRY);
   if (own?.nodeLabels)
-    throw new CommandError(
-      `the entry "${ENTRY}" of spec.hosts has nodeLabels, but this command is for all nodes`,
-      {
-        hint: "rename the entry with `kubectl edit clusterconfiguration cluster`",
-      },
-    );
+    throw new CommandError(`the entry "${ENTRY}" of spec.hosts has nodeLabels, but this is for all nodes`, {
+      hint: "rename the entry with `kubectl edit clusterconfiguration cluster`",
+    });
   const entry = { ...own, name: ENTRY, packages: [...new Set([...(own?.packages ?? []), ...names])] };
   return own ? hosts.map((one) => (one === own ? entry : one)) : [...hosts, entry];
 }
@@ -83,13 +80,10 @@ const list: Command = command({
         packages.map((name) => ({ name, entry, nodeLabels })),
     );
     const report = await (await server.host.api()).hosts();
-    const rows = packages.map(({ name, entry, nodeLabels }) => [
-      name,
-      entry,
-      Object.entries(nodeLabels)
-        .map((label) => label.join("="))
-        .join() || "all",
-    ]);
+    const rows = packages.map(({ name, entry, nodeLabels }) => {
+      const labels = Object.entries(nodeLabels).map((label) => label.join("="));
+      return [name, entry, labels.join() || "all"];
+    });
     const nodes = report.nodes.map(({ name, state, message }) => [name, state, plainLine(message, 1000)]);
     const tables = [
       rows.length > 0 ? renderTable(["PACKAGE", "ENTRY", "NODES"], rows) : "spec.hosts lists no packages\n",

@@ -1,9 +1,10 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { durationSeconds, type HostEntry, type Problem } from "@cluster-os/api";
+import { durationSeconds, type HostEntry, type Problem, type ProxySettings } from "@cluster-os/api";
 import { describeError, type Clock, type Timeouts } from "@cluster-os/std";
 import { writeFileAtomic } from "@cluster-os/std/drivers";
 import type { ReleaseInstaller } from "../release/installer.ts";
+import { proxyVariables } from "../release/packages/download.ts";
 import { applyFiles } from "./files.ts";
 import { DIRECTORY, Journal, runDetached } from "./journal.ts";
 import { HostPackages } from "./packages.ts";
@@ -14,6 +15,7 @@ const RETRY_MS = 300_000;
 const RETRY = "correct spec.hosts, or run `cluster-os package retry`";
 /** The exit codes of timeout(1) after SIGTERM and SIGKILL. */
 const TIMED_OUT = [124, 137];
+const LOOPBACK = ["localhost", "127.0.0.1", "::1"];
 
 export interface ConfiguratorOptions {
   readonly installer: ReleaseInstaller;
@@ -76,12 +78,10 @@ export class HostConfigurator {
   async #apply({ digest, entries, apt }: Assignment, order: string): Promise<void> {
     const journal = this.#journal;
     const names = [...new Set(entries.flatMap(({ packages = [] }) => packages))];
+    const files = entries.flatMap((entry) => entry.files ?? []);
     await journal.record({ digest: undefined });
     await this.packages.settle();
-    await applyFiles(
-      journal,
-      entries.flatMap(({ files = [] }) => files),
-    );
+    await applyFiles(journal, files);
     // Before the installation, so that a package can replace one that it conflicts with.
     this.#activity = "checking the installed packages";
     await this.packages.keepOnly(names);
@@ -95,23 +95,23 @@ export class HostConfigurator {
           await journal.record({ failure: { order, what: describeError(error), isFinal: true } });
           throw error;
         });
+      // dpkg replaces every file that is not a configuration file.
+      await applyFiles(journal, files);
     }
     const scripts = entries.flatMap(({ script }) => (script ? digestOf(script) : []));
     await journal.record({ scripts: (await journal.read()).scripts.filter((one) => scripts.includes(one)) });
-    for (const entry of entries) await this.#runScript(entry, order);
+    for (const entry of entries) await this.#runScript(entry, order, apt.proxy);
     await journal.record({ digest, failure: undefined });
     this.#options.onApplied?.();
   }
 
-  async #runScript({ name, script, scriptTimeout = "10m" }: HostEntry, order: string): Promise<void> {
+  async #runScript(entry: HostEntry, order: string, proxy: ProxySettings | undefined): Promise<void> {
+    const { name, script, scriptTimeout = "10m" } = entry;
     const { root } = this.#journal;
     const { scripts } = await this.#journal.read();
     if (!script || scripts.includes(digestOf(script))) return;
-    const [path, log, title] = [
-      `${DIRECTORY}/script`,
-      `${DIRECTORY}/script-${name}.log`,
-      `the script of the entry ${name}`,
-    ];
+    const [path, log] = [`${DIRECTORY}/script`, `${DIRECTORY}/script-${name}.log`];
+    const title = `the script of the entry ${name}`;
     this.#activity = `running ${title}`;
     // A script that reboots the node must not run again by itself.
     await this.#journal.record({
@@ -120,7 +120,9 @@ export class HostConfigurator {
     await writeFileAtomic(join(root, path), script.startsWith("#!") ? script : `#!/bin/bash -e\n${script}`, {
       mode: 0o700,
     });
-    const command = ["timeout", "--kill-after=10", String(durationSeconds(scriptTimeout)), path];
+    const variables = Object.entries(proxyVariables(proxy, LOOPBACK) ?? {}).map((one) => one.join("="));
+    const limit = ["timeout", "--kill-after=10", String(durationSeconds(scriptTimeout))];
+    const command = ["env", ...variables, ...limit, path];
     const { exitCode, stderr } = await runDetached(root, log, command);
     await rm(join(root, path));
     const outcome = TIMED_OUT.includes(exitCode)

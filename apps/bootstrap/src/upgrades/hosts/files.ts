@@ -6,7 +6,6 @@ import { runIn } from "../dpkg.ts";
 import { DIRECTORY, type Journal } from "./journal.ts";
 
 const originalOf = (path: string): string => `${DIRECTORY}/originals${path}`;
-const COPY = ["cp", "--archive", "--no-target-directory", "--remove-destination"];
 
 /** Writes these files, and restores the originals of all others. The last file with a path wins. */
 export async function applyFiles(journal: Journal, listed: readonly HostFile[]): Promise<void> {
@@ -15,33 +14,31 @@ export async function applyFiles(journal: Journal, listed: readonly HostFile[]):
   for (const path of files.keys()) await requireWritable(root, path);
   for (const path of (await journal.read()).files.filter((one) => !files.has(one))) {
     // dpkg leaves a package's version beside a configuration file that was there first.
-    const candidates = [`${path}.dpkg-dist`, originalOf(path)];
-    let original: string | undefined;
-    for (const one of candidates) if (await pathExists(join(root, one))) original = one;
-    if (original === undefined) await rm(join(root, path), { force: true });
-    else await runIn(root, [...COPY, original, path]).then(() => flush(root, path));
+    if (!(await copy(root, originalOf(path), path)) && !(await copy(root, `${path}.dpkg-dist`, path)))
+      await rm(join(root, path), { force: true });
     await journal.record({ files: (await journal.read()).files.filter((one) => one !== path) });
   }
   for (const { path, content, mode = "644" } of files.values()) {
     const { files: saved } = await journal.read();
+    // A script or a package may have given the file to a service, and does not run again.
+    const owner = saved.includes(path) && (await lstat(join(root, path)).catch(ignoreMissing));
     if (!saved.includes(path)) {
-      await saveOriginal(root, path);
+      await rm(join(root, originalOf(path)), { recursive: true, force: true });
+      await copy(root, path, originalOf(path));
       await journal.record({ files: [...saved, path] });
     }
-    await writeFileAtomic(join(root, path), content, { mode: parseInt(mode, 8), writer: "cluster-os" });
+    const options = { mode: parseInt(mode, 8), writer: "cluster-os", ...(owner && { owner }) };
+    await writeFileAtomic(join(root, path), content, options);
   }
 }
 
-async function saveOriginal(root: string, path: string): Promise<void> {
-  await rm(join(root, originalOf(path)), { recursive: true, force: true });
-  if (!(await pathExists(join(root, path)))) return;
-  await mkdir(dirname(join(root, originalOf(path))), { recursive: true });
-  await runIn(root, [...COPY, path, originalOf(path)]);
-  await flush(root, originalOf(path));
-}
-
-async function flush(root: string, path: string): Promise<void> {
-  await runIn(root, ["sync", "--file-system", dirname(path)]);
+/** Returns false if `from` does not exist. */
+async function copy(root: string, from: string, to: string): Promise<boolean> {
+  if (!(await pathExists(join(root, from)))) return false;
+  await mkdir(dirname(join(root, to)), { recursive: true });
+  await runIn(root, ["cp", "--archive", "--no-target-directory", "--remove-destination", from, to]);
+  await runIn(root, ["sync", "--file-system", dirname(to)]);
+  return true;
 }
 
 /** The API server checks only the path's text. */

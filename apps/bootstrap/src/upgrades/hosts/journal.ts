@@ -52,14 +52,9 @@ export class Journal {
  * contain secrets, and support bundles include systemd's journal.
  */
 export function runDetached(root: string, log: string, command: readonly string[]): Promise<ProgramResult> {
-  const unit = [
-    "--quiet",
-    "--wait",
-    "--collect",
-    "--unit=cluster-os-hosts",
-    `--property=StandardOutput=truncate:${log}`,
-  ];
+  const unit = "systemd-run --quiet --wait --collect --unit=cluster-os-hosts".split(" ");
+  const run = [...unit, `--property=StandardOutput=truncate:${log}`];
   const environment = ["HOME=/root", "DEBIAN_FRONTEND=noninteractive"].map((one) => `--setenv=${one}`);
-  const [program, ...args] = root === "/" ? ["systemd-run"] : ["chroot", root, "systemd-run"];
-  return tryProgram(program, [...args, ...unit, ...environment, ...command]);
+  const [program = "", ...args] = [...(root === "/" ? [] : ["chroot", root]), ...run, ...environment];
+  return tryProgram(program, [...args, ...command]);
 }

@@ -1,6 +1,5 @@
 import {
   CLUSTER_CONFIGURATION_NAME,
-  CLUSTER_NODE_API_VERSION,
   ClusterConfigurationSpecSchema,
   findCondition,
   HOST_CONFIGURED_CONDITION,
@@ -36,7 +35,7 @@ export class HostsManager {
   readonly #configurator: HostConfigurator;
   readonly #driver: RolloutDriver<HostsState, HostNode, HostOrder, HostProgress>;
   readonly #task = new GatedTask(RARE_RESYNC_MS);
-  /** The nodes of the leader's current pass. */
+  /** The nodes of the leader's latest pass. Empty while `spec.hosts` is unused. */
   #nodes: readonly Node[] = [];
 
   constructor(cluster: UpgradeCluster, configurator: HostConfigurator) {
@@ -68,13 +67,9 @@ export class HostsManager {
     const { context, controlPlane } = this.#cluster;
     const { configuration, clusterNodes, nodes } = controlPlane.watches;
     if (context.clusterSettings.problem !== undefined) return;
-    const members = context.clusterSettings.current.hosts?.length ? this.#cluster.members() : [];
-    const online = members.flatMap(({ name, isAlive }) => (isAlive ? name : [])).join();
-    const inputs = [
-      configuration.revision,
-      ...(online ? [online, clusterNodes.revision, nodes.revision] : []),
-    ];
-    await this.#task.run(inputs, context.clock.now(), () => this.#round());
+    const online = this.#cluster.members().flatMap(({ name, isAlive }) => (isAlive ? name : []));
+    const ofNodes = this.#nodes.length > 0 ? [online.join(), clusterNodes.revision, nodes.revision] : [];
+    await this.#task.run([configuration.revision, ...ofNodes], context.clock.now(), () => this.#round());
   }
 
   async report(): Promise<HostsReport> {
@@ -103,8 +98,8 @@ export class HostsManager {
     const { kube } = this.#cluster;
     const store = new StoredState(kube, HOSTS_STATE);
     const seen = await this.#read(store);
+    this.#nodes = seen?.nodes ?? [];
     if (!seen) return undefined;
-    this.#nodes = seen.nodes;
     await this.#driver.round({ read: async () => seen.state, update: (state) => store.update(state) });
     const report = describeHosts((await store.read()) ?? seen.state, seen.nodes);
     for (const { object } of seen.nodes) await this.#publish(object, report);
@@ -133,10 +128,8 @@ export class HostsManager {
       );
       const digest = entries.length === 0 ? "" : digestOf(entries);
       const isReady = findCondition(object.status?.conditions, "Ready")?.status === "True";
-      const [isAlive, assignment] = [
-        member.isAlive && joined.has(member.name),
-        { digest, entries, apt: aptOf(spec) },
-      ];
+      const isAlive = member.isAlive && joined.has(member.name);
+      const assignment = { digest, entries, apt: aptOf(spec) };
       return [{ ...member, version: "", isAlive, isReady, digest, object, assignment }];
     });
     return { state: stateFor(stored, digestOf(hosts), this.#newId()), nodes };
@@ -149,19 +142,10 @@ export class HostsManager {
     if (reason !== undefined) {
       const status = reason === "Applied" ? "True" : "False";
       const options = { writer: FIELD_MANAGER, nowIso: new Date(context.clock.wallTime()).toISOString() };
-      await writeCondition(
-        kube,
-        CLUSTER_NODES,
-        object,
-        { type, status, reason, message, observedGeneration },
-        options,
-      );
+      const condition = { type, status, reason, message, observedGeneration } as const;
+      await writeCondition(kube, CLUSTER_NODES, object, condition, options);
     } else if (findCondition(object.status?.conditions, type)) {
-      const empty = {
-        apiVersion: CLUSTER_NODE_API_VERSION,
-        kind: "ClusterNode",
-        metadata: { name },
-      } as const;
+      const empty = { apiVersion: object.apiVersion, kind: object.kind, metadata: { name } };
       const options = { fieldManager: `${FIELD_MANAGER}.${type}`, force: true, subresource: "status" };
       await kube.apply(CLUSTER_NODES, { ...empty, status: { conditions: [] } }, options);
     }

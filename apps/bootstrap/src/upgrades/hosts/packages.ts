@@ -13,6 +13,7 @@ import type { Assignment } from "./protocol.ts";
 /** Not the directory of Debian's updates, which can wait there for days. */
 const DOWNLOADS = "/var/cache/cluster-os-packages";
 const TRIAL_SECONDS = 600;
+const UPDATE_FIRST = "run `cluster-os upgrade --debian` first";
 
 /** Installs the packages of `spec.hosts` like an update, with its pins and its rollback, but never with a reboot. */
 export class HostPackages {
@@ -30,10 +31,8 @@ export class HostPackages {
   async check(names: readonly string[], apt: Assignment["apt"]): Promise<string[]> {
     const directory = `${DOWNLOADS}-${randomUUID()}`;
     try {
-      return (
-        (await this.fetch(names, { ...apt, isDryRun: true }, directory))?.packages.map(({ name }) => name) ??
-        []
-      );
+      const source = await this.fetch(names, { ...apt, isDryRun: true }, directory);
+      return source?.packages.map(({ name }) => name) ?? [];
     } finally {
       await rm(join(this.#journal.root, directory), { recursive: true, force: true });
     }
@@ -58,15 +57,11 @@ export class HostPackages {
     if (inexact !== undefined) throw reject(`no package has the name ${inexact}; check its spelling`);
     if (changes.some((name) => name.startsWith("linux-image-")))
       throw reject("that would add a kernel; kernels come from `cluster-os upgrade --debian`");
-    for (const { id, name } of installed.filter((one) => changes.includes(one.name)))
-      if (
-        /\/systemd\/system\/.*\.service$/m.test(
-          (await readTextIfExists(join(root, `var/lib/dpkg/info/${id}.list`))) ?? "",
-        )
-      )
-        throw reject(
-          `that would update ${name} and restart its services; run \`cluster-os upgrade --debian\` first`,
-        );
+    for (const { id, name } of installed.filter((one) => changes.includes(one.name))) {
+      const files = await readTextIfExists(join(root, `var/lib/dpkg/info/${id}.list`));
+      if (/\/systemd\/system\/.*\.service$/m.test(files ?? ""))
+        throw reject(`that would update ${name} and restart its services; ${UPDATE_FIRST}`);
+    }
     return source;
   }
 
@@ -79,11 +74,8 @@ export class HostPackages {
       added: [...before.added, ...added],
       requested: [...before.requested, ...source.requested],
     });
-    await this.#installer.start(source, {
-      id,
-      debian: false,
-      timeoutSeconds: this.#timeouts.seconds(TRIAL_SECONDS),
-    });
+    const timeoutSeconds = this.#timeouts.seconds(TRIAL_SECONDS);
+    await this.#installer.start(source, { id, debian: false, timeoutSeconds });
     const { phase, reason = "the installation did not start" } = (await this.settle()) ?? {};
     if (phase !== "confirmed") throw new Error(`cannot install ${source.requested.join(", ")}: ${reason}`);
   }
@@ -104,18 +96,13 @@ export class HostPackages {
     const installed = new Set((await installedPackages(root)).map(({ name }) => name));
     const { added: recorded, requested } = await this.#journal.read();
     const added = recorded.filter((name) => installed.has(name));
-    const [kept, dropped] = [
-      added.filter((name) => names.includes(name)),
-      added.filter((name) => requested.includes(name) && !names.includes(name)),
-    ];
+    const kept = added.filter((name) => names.includes(name));
+    const dropped = added.filter((name) => requested.includes(name) && !names.includes(name));
     await this.#journal.record({ added, requested: [...kept, ...dropped] });
     if (kept.length > 0) await runIn(root, ["apt-mark", "manual", ...kept]);
     if (dropped.length === 0) return;
     await runIn(root, ["apt-mark", "auto", ...dropped]);
-    const options = ["Recommends", "Suggests"].flatMap((kind) => [
-      "-o",
-      `APT::AutoRemove::${kind}Important=false`,
-    ]);
+    const options = ["Recommends", "Suggests"].map((kind) => `-oAPT::AutoRemove::${kind}Important=false`);
     const plan = await runIn(root, ["apt-get", "--simulate", ...options, "autoremove"]);
     const unused = added.filter((name) => plan.includes(`\nRemv ${name} `));
     const log = `${DIRECTORY}/remove.log`;

@@ -12,6 +12,9 @@ export interface HostNode extends RolloutNode {
   readonly digest: string;
 }
 
+/** A node that has gossip but does not respond for this long has failed. */
+const SILENCE_MS = 300_000;
+
 type HostsPass = Pass<HostsState, HostNode, HostProgress>;
 type NodeReport = HostsReport["nodes"][number];
 
@@ -65,8 +68,10 @@ function withResponses(
   first: HostNode | undefined,
 ): HostsState {
   const state = structuredClone(pass.rollout);
+  // The others may not have had the order yet.
+  const isBusy = ordered.some(({ name }) => pass.responseOf(name, "apply")?.state === "working");
   for (const node of new Set([...(first ? [first] : []), ...ordered])) {
-    const progress = node === first ? trial(pass, node) : pass.responseOf(node.name, "apply");
+    const progress = node === first ? trial(pass, node) : progressOf(pass, node, !isBusy);
     if (progress?.state === "failed") state.failures[node.name] = progress.what;
     if (progress?.state === "working" && node === first) state.what = progress.what;
     if (progress?.state !== "current" || progress.digest !== node.digest) continue;
@@ -80,12 +85,19 @@ function withResponses(
   return { ...state, held: namesOf(pass.nodes.filter(isHeld)) };
 }
 
+function progressOf(pass: HostsPass, { name }: HostNode, wasOrdered = true): HostProgress {
+  const response = pass.responseOf(name, "apply");
+  if (!response && wasOrdered && pass.hasLasted(`${name} is silent`, pass.timeouts.ms(SILENCE_MS)))
+    return { state: "failed", what: "its bootstrap does not respond; run `cluster-os doctor` there" };
+  return response ?? { state: "working", what: "waiting for its bootstrap to respond" };
+}
+
 /** The first node with these entries must also stay Ready for a while. */
-function trial({ rollout, responseOf, hasLasted, timeouts }: HostsPass, node: HostNode): HostProgress {
+function trial(pass: HostsPass, node: HostNode): HostProgress {
+  const { rollout, hasLasted, timeouts } = pass;
   const advice = "repair it, or run `cluster-os package retry` to continue with another node";
   if (!node.isAlive) return { state: "failed", what: `it went offline during the change; ${advice}` };
-  const response = responseOf(node.name, "apply");
-  if (!response) return { state: "working", what: "waiting for its bootstrap to respond" };
+  const response = progressOf(pass, node);
   if (response.state !== "current" || isProven(rollout, node)) return response;
   if (rollout.current?.wasReady && !node.isReady)
     return { state: "failed", what: `it is not Ready after the change; ${advice}` };
@@ -97,10 +109,8 @@ export function describeHosts(state: HostsState, nodes: readonly HostNode[]): Ho
   const due = nodes.filter((node) => isDue(state, node));
   const hasStopped = isStopped(state) && due.some(({ name }) => name === state.current?.node);
   const describe = (node: HostNode): readonly [NodeReport["state"], string] => {
-    const [failure, waiting] = [
-      state.failures[node.name],
-      state.held.includes(node.name) ? "CatchingUp" : "Pending",
-    ] as const;
+    const failure = state.failures[node.name];
+    const waiting = state.held.includes(node.name) ? "CatchingUp" : "Pending";
     if (!due.includes(node)) return ["Applied", "it has applied spec.hosts"];
     if (failure !== undefined) return ["Failed", failure];
     if (!node.isAlive) return [waiting, "it is offline or still joining, and catches up afterwards"];

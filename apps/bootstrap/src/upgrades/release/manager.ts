@@ -75,11 +75,7 @@ export class ReleaseManager {
   #idleUntil = -Infinity;
   #isStarting = false;
 
-  constructor(
-    cluster: UpgradeCluster,
-    installer: ReleaseInstaller,
-    isConfiguring: () => boolean = () => false,
-  ) {
+  constructor(cluster: UpgradeCluster, installer: ReleaseInstaller, isConfiguring = (): boolean => false) {
     const { self, view, peers, settings, timeouts, clock } = cluster.context;
     this.#cluster = cluster;
     this.#installer = installer;
@@ -245,19 +241,11 @@ export class ReleaseManager {
     const what = isUpdate(release) ? "looking for updates" : "distributing the bundle";
     const from = nodeName(this.#cluster.context.self);
     const scope = isUpdate(release) && !release.apt.driver && !options.only && { includesLateNodes: true };
+    const settings = { format: ROLLOUT_FORMAT, release, from, ...options, ...scope } as const;
     requireIdle(await this.#read());
     await this.#stored(release).change((before) => {
       requireIdle([before]);
-      return {
-        format: ROLLOUT_FORMAT,
-        release,
-        from,
-        ...options,
-        ...scope,
-        upgraded: [],
-        state: "upgrading",
-        what,
-      };
+      return { ...settings, upgraded: [], state: "upgrading", what };
     });
   }
 

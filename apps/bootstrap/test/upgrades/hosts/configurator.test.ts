@@ -1,6 +1,6 @@
 import { lstat, readlink } from "node:fs/promises";
 import { join } from "node:path";
-import type { HostEntry } from "@cluster-os/api";
+import type { HostEntry, ProxySettings } from "@cluster-os/api";
 import { Timeouts } from "@cluster-os/std";
 import { delay } from "@cluster-os/std/drivers";
 import { expect } from "chai";
@@ -37,6 +37,7 @@ describe("spec.hosts on a node, with real apt and dpkg and a signed mirror", fun
   let mirror: Awaited<ReturnType<typeof startMirror>>;
   let system: Awaited<ReturnType<typeof scratchSystem>>;
   let node: HostConfigurator;
+  let proxy: ProxySettings | undefined;
   let [skippedMs, isUpgrading] = [0, false];
 
   const restart = (): void => {
@@ -49,7 +50,7 @@ describe("spec.hosts on a node, with real apt and dpkg and a signed mirror", fun
     node.order({ id }, async () => ({
       digest: digestOf(entries),
       entries: entries.map((entry, index) => ({ name: `e${index}`, ...entry })),
-      apt: { mirror: mirror.url },
+      apt: { mirror: mirror.url, ...(proxy && { proxy }) },
     }));
   /** Returns "current", or why it failed. */
   const apply = async (...args: Parameters<typeof order>): Promise<string> => {
@@ -75,7 +76,7 @@ describe("spec.hosts on a node, with real apt and dpkg and a signed mirror", fun
     system = await scratchSystem(tree, [deb("cluster-os", "", { "etc/own.conf": "own" }), deb("base")]);
     await system.run("sh", "-c", "rm /etc/apt/sources.list.d/*");
     await system.write({ ...INIT, "etc/apt/trusted.gpg.d/mirror.asc": mirror.key });
-    isUpgrading = false;
+    [isUpgrading, proxy] = [false, undefined];
     restart();
   });
   afterEach(async () => {
@@ -170,6 +171,29 @@ describe("spec.hosts on a node, with real apt and dpkg and a signed mirror", fun
     expect(await contents()).to.deep.equal(["old\n", "old\n", undefined, "shipped"]);
     expect(await lstat(join(system.root, "etc/a"))).to.include({ mode: 0o100640, uid: 5, gid: 6 });
     expect(await readlink(join(system.root, "etc/link"))).to.equal("a");
+  });
+
+  it("keeps the owner that a script gave a file, and the content that a package replaced", async () => {
+    await offer(deb("tool", "", { "opt/tool/licence": "sample" }));
+    const files = ["/etc/key", "/opt/tool/licence"].map((path) => ({ path, content: "own", mode: "640" }));
+    const site = { files, script: "chown 5:6 /etc/key" };
+    expect(await apply([site])).to.equal("current");
+    expect(await apply([site, { packages: ["tool"] }])).to.equal("current");
+    expect(await lstat(join(system.root, "etc/key"))).to.include({ mode: 0o100640, uid: 5, gid: 6 });
+    expect(await system.read("opt/tool/licence")).to.equal("own");
+  });
+
+  it("restores an original whose directory has been deleted", async () => {
+    await system.write({ "etc/tool/conf": "old" });
+    await apply([{ files: [{ path: "/etc/tool/conf", content: "new" }], script: "rm -r /etc/tool" }]);
+    expect([await apply([]), await system.read("etc/tool/conf")]).to.deep.equal(["current", "old"]);
+  });
+
+  it("gives scripts the cluster's proxy", async () => {
+    proxy = { url: "http://proxy.example.org:3128", noProxy: ["*.example.org"] };
+    await apply([{ script: 'echo "$http_proxy $https_proxy $no_proxy" >/ran' }]);
+    const direct = "localhost,127.0.0.1,::1,*.example.org";
+    expect(await system.read("ran")).to.equal(`${proxy.url} ${proxy.url} ${direct}\n`);
   });
 
   it("writes no file if one is a directory, or is managed behind a link or by a package", async () => {

@@ -43,6 +43,7 @@ describe("spec.hosts between a server and a worker, on a real API server with th
     await patch(`clusternode ${nodeName(WORKER)}`, { spec: { labels: { room: "2" } } });
 
     let now = 1e12;
+    let online: readonly NodeId[] = IDS;
     const applied = new Map<NodeId, string>();
     const managers = new Map<NodeId, HostsManager>();
     for (const self of IDS) {
@@ -54,7 +55,7 @@ describe("spec.hosts between a server and a worker, on a real API server with th
         clusterSettings: { current: {} },
         view: {
           roster: () => IDS.map((nodeId, index) => ({ nodeId, index })),
-          members: () => IDS.map((nodeId) => ({ member: { nodeId, status: "alive" } })),
+          members: () => online.map((nodeId) => ({ member: { nodeId, status: "alive" } })),
           isServer: (id: NodeId) => id === SERVER,
           find: () => ({ meshAddress: "address" }),
         },
@@ -102,7 +103,10 @@ describe("spec.hosts between a server and a worker, on a real API server with th
     expect((await leader.retry()).state).to.equal("applying");
     expect(await lead()).to.deep.equal(["Applied", "Applied"]);
 
+    online = [SERVER];
     await declare();
+    expect(await lead()).to.deep.equal([undefined, "CatchingUp"]);
+    online = IDS;
     expect([await lead(), await stored(), ...applied.values()]).to.deep.equal([
       [undefined, undefined],
       undefined,

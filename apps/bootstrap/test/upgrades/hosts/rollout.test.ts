@@ -17,6 +17,7 @@ const nodeOf = (name: string, digest: string) => ({
   /** The digest that it has started to apply. */
   started: "",
   failure: undefined as string | undefined,
+  isSilent: false,
 });
 type Node = ReturnType<typeof nodeOf>;
 
@@ -30,6 +31,7 @@ describe("the rollout of spec.hosts", () => {
 
   const respond = async ({ name }: { name: string }): Promise<HostProgress> => {
     const node = nodes.find((one) => one.name === name) as Node;
+    if (node.isSilent) throw new Error("no route");
     if (node.started === node.digest)
       return node.failure
         ? { state: "failed", what: node.failure }
@@ -127,6 +129,22 @@ describe("the rollout of spec.hosts", () => {
     declare("b");
     expect(await run()).to.equal("done: Applied Failed Applied");
     expect(seen).not.to.include("w2 CatchingUp");
+  });
+
+  it("reports a first node that never responds, and continues once it does", async () => {
+    w2.isSilent = true;
+    expect(await run()).to.equal("applying: Pending Applying Pending");
+    expect(await run(70)).to.equal("stopped: Pending Failed Pending");
+    w2.isSilent = false;
+    expect(await run()).to.equal("done: Applied Applied Applied");
+  });
+
+  it("releases a late node that never responds", async () => {
+    w2.isAlive = false;
+    await run();
+    Object.assign(w2, { isAlive: true, isSilent: true });
+    expect(await run()).to.equal("applying: Applied CatchingUp Applied");
+    expect(await run(70)).to.equal("done: Applied Failed Applied");
   });
 
   it("lets a returning node take jobs while the rollout has stopped", async () => {

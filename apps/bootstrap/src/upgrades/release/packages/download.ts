@@ -56,6 +56,14 @@ export function downloadedFile({ directory }: Download, { control }: BundledPack
   return `${directory}/packages/${parts.join("_").replaceAll(":", "%3a")}.deb`;
 }
 
+export function proxyVariables(
+  proxy: Update["apt"]["proxy"],
+  direct: readonly string[] = [],
+): Record<string, string> | undefined {
+  const hosts = [...direct, ...(proxy?.noProxy ?? [])];
+  return proxy && { http_proxy: proxy.url, https_proxy: proxy.url, no_proxy: hosts.join() };
+}
+
 /** With `only`, it fetches those packages and what they need, instead of the updates. */
 export async function download(
   root: string,
@@ -65,11 +73,7 @@ export async function download(
 ): Promise<Download> {
   const apt = ["apt-get", `--config-file=${directory}/apt.conf`, "--quiet", "--yes"];
   const { driver, proxy, isDryRun } = update;
-  const env = proxy && {
-    http_proxy: proxy.url,
-    https_proxy: proxy.url,
-    no_proxy: proxy.noProxy?.join() ?? "",
-  };
+  const env = proxyVariables(proxy);
   const fetch = (what: string, command: readonly string[], ms: number): Promise<string> =>
     runIn(root, command, { env, timeoutMs: timeouts.ms(ms) }).catch((cause: unknown) => {
       const advice = "check the node's network, clock and apt sources, or the mirror";
@@ -99,28 +103,18 @@ export async function download(
     if (packages.length > 0 && !isDryRun) {
       await requireRoom(root, directory, requiredBytes(packages, installed));
       await runIn(root, ["chown", "_apt", `${directory}/packages`]);
-      const command = [
-        "env",
-        `--chdir=${directory}/packages`,
-        ...apt,
-        "download",
-        ...exactly(resolution.versions),
-      ];
-      await fetch(`download the ${only ? "packages" : "updates"}`, command, PACKAGES_MS);
+      const command = ["env", `--chdir=${directory}/packages`, ...apt, "download"];
+      await fetch(
+        `download the ${only ? "packages" : "updates"}`,
+        [...command, ...exactly(resolution.versions)],
+        PACKAGES_MS,
+      );
     }
-    if (only) return { directory, packages, driver, requested, inUse: [], heldBack: [] };
-    const inUse = await packagesInUse(
-      root,
-      installed.filter(({ name }) => resolution.versions.has(name)),
-    );
-    return {
-      directory,
-      packages,
-      driver,
-      requested,
-      inUse,
-      heldBack: await heldBack(root, apt, resolution, installed),
-    };
+    const result = { directory, packages, driver, requested };
+    if (only) return { ...result, inUse: [], heldBack: [] };
+    const replaced = installed.filter(({ name }) => resolution.versions.has(name));
+    const inUse = await packagesInUse(root, replaced);
+    return { ...result, inUse, heldBack: await heldBack(root, apt, resolution, installed) };
   } finally {
     await rm(join(root, directory, "index"), { recursive: true, force: true });
   }
