@@ -98,6 +98,12 @@ describe("the mounts role", () => {
     expect(await readFile(fileOf(SMB), "utf8")).not.to.match(/password|options=suid/);
   });
 
+  it("looks again when it must stop holding jobs, also without an event", async () => {
+    await reconcile([NFS]);
+    nowMs = 30_000;
+    expect(await role.loops()[0]?.round(new AbortController().signal)).to.equal(10_000);
+  });
+
   it("holds jobs only until the first attempt has ended, or for 40 seconds", async () => {
     await reconcile([NFS]);
     expect(role.isReadyForJobs()).to.equal(false);

@@ -83,11 +83,11 @@ export class MountsRole implements NodeRole {
   }
 
   /** A missing ClusterConfiguration changes nothing, because the leader creates it again. */
-  async #reconcile({ value }: Source, signal: AbortSignal): Promise<void> {
+  async #reconcile({ value }: Source, signal: AbortSignal): Promise<number | undefined> {
     this.#holdsJobsUntil ??= this.#context.clock.now() + FIRST_ATTEMPT_MS;
     const mayHoldJobs = this.#context.clock.now() < this.#holdsJobsUntil;
     this.#isReadyForJobs ||= !mayHoldJobs;
-    if (!value) return;
+    if (!value) return undefined;
     const { mounts = [] } = Spec.parse(value.spec ?? {});
     for (const name of await readdir(this.#declared).catch(() => []))
       if (!mounts.some((mount) => mount.name === name)) await rm(join(this.#declared, name), { force: true });
@@ -99,6 +99,7 @@ export class MountsRole implements NodeRole {
     }
     this.#status = states.length > 0 ? { mounts: states } : {};
     this.#isReadyForJobs = !mayHoldJobs || states.every(({ state }) => state !== "Pending");
+    return this.#isReadyForJobs ? undefined : Math.max(1, this.#holdsJobsUntil - this.#context.clock.now());
   }
 
   async #apply(mount: Mount, signal: AbortSignal): Promise<State> {
