@@ -1,5 +1,11 @@
 import { SlurmClusterSpecSchema, type SlurmConfig } from "@cluster-os/api";
-import { hashOfFiles, managedClusterOf, renderConfig, withLockedUsers } from "@cluster-os/slurm";
+import {
+  hashOfFiles,
+  managedClusterOf,
+  renderConfig,
+  withLockedUsers,
+  withTmpFallback,
+} from "@cluster-os/slurm";
 import { expect } from "chai";
 import { evaluateAccounting } from "../src/plan/accounting.ts";
 import { withServices } from "../src/plan/config.ts";
@@ -57,7 +63,9 @@ describe("mail in the configuration", () => {
   for (const name of ["mailprog", "JobSubmitPlugins"])
     it(`leaves a site's own ${name} alone`, () => {
       const spec = { extraConfiguration: [{ name, value: "own" }] };
-      expect(plan(spec, []).config).to.deep.equal(withLockedUsers(renderConfig("default", spec, [])));
+      expect(plan(spec, []).config).to.deep.equal(
+        withLockedUsers(withTmpFallback(renderConfig("default", spec, []))),
+      );
     });
 
   it("leaves a site's own Lua script alone", () => {

@@ -23,8 +23,6 @@ export interface NodeView {
 /** A node with the resources and features that slurmctld recorded when it registered. */
 export interface RegisteredNode extends NodeView {
   readonly settings: SlurmNodeSettings;
-  /** Whether running jobs hold any of its CPUs. Suspended ones do not. */
-  readonly hasBusyCpus?: boolean;
 }
 
 export interface JobCounts {
@@ -66,7 +64,6 @@ const Nodes = z.object({
       specialized_cores: z.int().default(0),
       real_memory: z.int(),
       temporary_disk: z.int().default(0),
-      alloc_cpus: z.int().default(0),
       features: z.array(z.string()),
       gres: z.string(),
     }),
@@ -95,7 +92,6 @@ export function parseNodes(text: string): readonly RegisteredNode[] {
       reason: node.reason,
       reasonBy: node.reason_set_by_user,
       comment: node.comment,
-      ...(node.alloc_cpus > 0 && { hasBusyCpus: true }),
       settings: {
         cpus: node.cpus - node.specialized_cores * node.threads,
         ...(hasTopology && {

@@ -99,5 +99,10 @@ export { isFailureReason } from "./drain-owner.ts";
 export { DrainRecovery, type DrainInputs } from "./drain-recovery.ts";
 export * from "./deprecated.ts";
 export { LOCKED_USERS_PATH, withLockedUsers } from "./locked-users.ts";
-export { NODE_LIST_PATH, renderNodeList, withMemoryBesideLoans } from "./pool/default-memory.ts";
+export {
+  NODE_LIST_PATH,
+  renderNodeList,
+  withMemoryBesideLoans,
+  withTmpFallback,
+} from "./pool/default-memory.ts";
 export { withLimitChange } from "./pool/lend.ts";

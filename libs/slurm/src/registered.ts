@@ -27,6 +27,8 @@ const BUSY = ["ALLOCATED", "MIXED", "COMPLETING"];
  * Features, which select a node's partitions, can be updated at any time. A node whose share has changed must be deleted and
  * register again, and a node that has left SLURM must be deleted. Neither happens while jobs run on it. A share change also waits
  * while the node is drained for another reason, because deleting the node would lose that drain.
+ *
+ * No node is deleted for its TmpDisk alone: that could lose a future reservation, and SLURM would refuse or hold the jobs that need it.
  */
 export function planRegistered(
   desiredNodes: Readonly<Record<string, SlurmNodeSettings>>,
@@ -38,7 +40,7 @@ export function planRegistered(
   for (const node of nodes.filter(({ states }) => states.includes("DYNAMIC_NORM"))) {
     const { name } = node;
     const target = desiredNodes[name];
-    if (target && hasShare(node, target) && !isRejected(node) && !isDueForTmpDisk(node, target)) {
+    if (target && hasShare(node, target) && !isRejected(node)) {
       if (!hasFeatures(node, target))
         actions.push({ kind: "set-features", node: name, features: target.features });
     } else if (!target || !hasOtherDrain(node)) {
@@ -49,13 +51,6 @@ export function planRegistered(
     }
   }
   return { drains, actions };
-}
-
-/** A new TmpDisk is not worth an idle queue, so it waits until the node computes nothing and is not reserved or planned. */
-function isDueForTmpDisk(node: RegisteredNode, { tmpDiskMib }: SlurmNodeSettings): boolean {
-  if (tmpDiskMib === undefined || tmpDiskMib === node.settings.tmpDiskMib || node.hasBusyCpus) return false;
-  const usual = ["IDLE", "DYNAMIC_NORM", ...BUSY, ...(node.reason === REASON ? ["DRAIN"] : [])];
-  return node.states.every((state) => usual.includes(state));
 }
 
 /** SLURM never undoes its drain for a mismatch, and refuses to resume a node whose registration is invalid. */

@@ -1,6 +1,6 @@
 #!/bin/bash
-# beside-loans.sh TREE DIR: runs jobs beside loans on the node n-a (see sandbox.sh). DIR/input has slurmd's environment, the list of
-# the nodes and its path, the CPUs of eight loans, and the requests to try. The results are written to DIR/seen.
+# beside-loans.sh TREE DIR: runs jobs beside loans on the node n-a (see sandbox.sh). DIR/input has slurmd's environment, two lists of
+# the nodes and their path, the CPUs of eight loans, and the requests to try. The results are written to DIR/seen.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 . "$(dirname "$0")/queue.sh"
@@ -19,14 +19,17 @@ lend() {
 }
 
 run --tmp=1G echo ran >"$seen/tmp"
+cp "$dir/input/nodes" "$list"
 run --tmp=2000T echo ran >"$seen/too-much-tmp"
+cp "$dir/input/upgraded" "$list"
+run --tmp=2000T echo ran >"$seen/ignored-tmp"
+rm "$list"
 inside scontrol show nodes --json >"$seen/idle.json"
 
 while read -r cpus; do
   lend "$cpus" 64
   inside sinfo --noheader --format=%C | cut -d/ -f1
 done <"$dir/input/loans" | paste -sd' ' >"$seen/threads"
-inside scontrol show nodes --json >"$seen/busy.json"
 cancel_all
 
 lend 0 1000

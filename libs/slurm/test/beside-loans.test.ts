@@ -8,6 +8,7 @@ import {
   slurmdVariables,
   withMemoryBesideLoans,
   withPriorities,
+  withTmpFallback,
 } from "@cluster-os/slurm";
 import { expect } from "chai";
 import { newLoan, type PoolNode } from "../src/pool/account.ts";
@@ -57,11 +58,12 @@ const REQUESTS = [
 
 describe("jobs beside loans, with the real SLURM on a PC with hyper-threads", () => {
   const result = runBefore("beside-loans.sh", {
-    first: withMemoryBesideLoans(withPriorities(config)).files,
+    first: withTmpFallback(withMemoryBesideLoans(withPriorities(config))).files,
     input: {
       "slurmd.env": slurmdVariables("n-a", settings).join("\n"),
       path: NODE_LIST_PATH,
       nodes: renderNodeList([listed("n-a"), listed("n-b"), listed("n-c"), listed("n-d", "DOWN")]),
+      upgraded: renderNodeList([{ ...listed("n-a"), settings: { cpus: 8, memoryMib: 5120, features: [] } }]),
       loans: loansOfEightPods()
         .map(({ cpus }) => `${cpus}\n`)
         .join(""),
@@ -74,15 +76,17 @@ describe("jobs beside loans, with the real SLURM on a PC with hyper-threads", ()
     expect(await result("too-much-tmp")).to.include("Temporary disk specification can not be satisfied");
   });
 
-  it("registers a node again for a new TmpDisk, but only while it computes nothing", async () => {
-    const planFor = async (name: string, tmpDiskMib: number) => {
-      const nodes = parseNodes(await result(`${name}.json`));
-      const { drains, actions } = planRegistered({ "n-a": { ...settings, tmpDiskMib } }, nodes);
-      return [...drains.map(() => "drain"), ...actions.map(({ kind }) => kind)].join();
-    };
-    expect(await planFor("idle", 2 ** 30)).to.equal("");
-    const plans = await Promise.all(["idle", "suspended", "busy"].map((name) => planFor(name, 1024)));
-    expect(plans).to.deep.equal(["forget", "drain", ""]);
+  it("ignores --tmp while a node has no TmpDisk", async () => {
+    expect(await result("ignored-tmp")).to.equal("ran");
+  });
+
+  it("neither deletes nor drains a node for a new TmpDisk", async () => {
+    for (const state of ["idle", "suspended"]) {
+      const nodes = parseNodes(await result(`${state}.json`));
+      expect(nodes[0]?.settings.tmpDiskMib).to.equal(2 ** 30);
+      const plan = planRegistered({ "n-a": { ...settings, tmpDiskMib: 1024 } }, nodes);
+      expect(plan, state).to.deep.equal({ drains: [], actions: [] });
+    }
   });
 
   it("starts the loans of eight pods of one CPU, which hold a core for each pair", async () => {

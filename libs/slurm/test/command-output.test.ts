@@ -15,7 +15,6 @@ describe("the parsers of SLURM's output", () => {
         reason: "cluster-os: cordoned in Kubernetes",
         reasonBy: "root",
         comment: "",
-        hasBusyCpus: true,
         settings: { cpus: 2, memoryMib: 500, features: ["partition_gpu"] },
       },
     ]);

@@ -6,6 +6,7 @@ import {
   withManagedDatabase,
   withMemoryBesideLoans,
   withPriorities,
+  withTmpFallback,
   withUserLimits,
 } from "@cluster-os/slurm";
 import { accountingMode, type AccountingMode } from "./accounting.ts";
@@ -25,5 +26,5 @@ export function withServices(
   const accounting = accountingMode(spec, nodeInfos, managedClusterOf(present?.files ?? {}) !== undefined);
   const config = withUserLimits(withMail(rendered, spec), spec);
   const ordered = withPriorities(accounting === "Managed" ? withManagedDatabase(config) : config);
-  return { config: withLockedUsers(withMemoryBesideLoans(ordered)), accounting };
+  return { config: withLockedUsers(withTmpFallback(withMemoryBesideLoans(ordered))), accounting };
 }

@@ -214,3 +214,16 @@ function slurm_job_modify(change, job, partitions, uid)
   return reject_locked(uid) or modify(change, job, partitions, uid)
 end
 `;
+
+export const TMP_HOOKS = `
+local submit = slurm_job_submit
+
+function slurm_job_submit(job, ...)
+  local file = job.pn_min_tmp_disk ~= slurm.NO_VAL and io.open("<%= path %>")
+  if file then
+    if (file:read("*a") or ""):find("<%= marker %>", 1, true) then job.pn_min_tmp_disk = 0 end
+    file:close()
+  end
+  return submit(job, ...)
+end
+`;
