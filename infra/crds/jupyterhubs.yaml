@@ -222,6 +222,12 @@ spec:
                         minimum: 0
                         maximum: 64
                         format: int64
+                      gpuShards:
+                        description: Number of shards of one shared GPU, at most `resources.shardsPerGpu` of the SlurmCluster. Only with the spawner slurm, and without whole GPUs.
+                        type: integer
+                        minimum: 1
+                        maximum: 64
+                        format: int64
                       partition:
                         description: "SLURM partition. Default: the default partition. Only with the spawner slurm."
                         type: string
@@ -284,6 +290,8 @@ spec:
                     x-kubernetes-validations:
                       - rule: "!has(self.partition) || self.spawner == 'slurm'"
                         message: partition needs the spawner slurm
+                      - rule: "!has(self.gpuShards) || (self.spawner == 'slurm' && !has(self.gpus) && !(has(self.max) && has(self.max.gpus)))"
+                        message: gpuShards needs the spawner slurm, and a profile without gpus and max.gpus
                       - rule: "!has(self.image) || self.spawner == 'kubernetes'"
                         message: image needs the spawner kubernetes
                       - rule: "!has(self.max) || ((!has(self.max.cpus) || self.cpus <= self.max.cpus) && (!has(self.max.gpus) || !has(self.gpus) || self.gpus <= self.max.gpus) && (!has(self.max.memory) || !quantity(self.max.memory).isLessThan(quantity(self.memory))) && (!has(self.max.timeLimit) || !has(self.timeLimit) || duration(self.timeLimit) <= duration(self.max.timeLimit)))"

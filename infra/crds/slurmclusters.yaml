@@ -367,7 +367,7 @@ spec:
                         maximum: 1000000
                         format: int64
                       gpus:
-                        description: Maximum number of GPUs that the user's running jobs request in total.
+                        description: Maximum number of GPUs that the user's running jobs request in total. A shard counts as its fraction of a GPU.
                         type: integer
                         minimum: 0
                         maximum: 1000000
@@ -407,6 +407,12 @@ spec:
                       type: integer
                       minimum: 0
                       maximum: 100
+                      format: int64
+                    shardsPerGpu:
+                      description: "Lets up to this many jobs share a GPU, each with `--gres=shard:1`. They share its memory without isolation. A job with `--gres=gpu:1` still gets a whole GPU. A new value drains each node with GPUs until its jobs have ended. Remove it only while no job has a shard: SLURM would consider that job's GPU free."
+                      type: integer
+                      minimum: 2
+                      maximum: 64
                       format: int64
                 sharing:
                   description: "Pool: jobs can use whole nodes and pods borrow from SLURM, unless `resources` sets a percentage of CPUs or memory. Jobs, SSH sessions and users' pods also get default limits. Fixed: each node is split between jobs and pods, without those limits. If absent, the current mode stays: Pool in a new cluster, Fixed in an upgraded one."

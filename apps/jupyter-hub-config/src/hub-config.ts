@@ -37,6 +37,7 @@ export interface HubProfile {
   readonly cpus: number;
   readonly memoryMiB: number;
   readonly gpus: number;
+  readonly gpuShards?: number;
   readonly partition?: string;
   readonly timeLimitSeconds?: number;
   readonly image?: string;
@@ -106,7 +107,7 @@ export function hubConfig(spec: JupyterHubSpec, site: HubSite): HubConfig {
 }
 
 function hubProfile(profile: JupyterProfile): HubProfile {
-  const { name, partition, max, timeLimit = max?.timeLimit, image } = profile;
+  const { name, gpuShards, partition, max, timeLimit = max?.timeLimit, image } = profile;
   return {
     name,
     displayName: profile.displayName ?? name,
@@ -115,6 +116,7 @@ function hubProfile(profile: JupyterProfile): HubProfile {
     cpus: profile.cpus,
     memoryMiB: mebibytes(`memory of the profile ${name}`, profile.memory),
     gpus: profile.gpus ?? 0,
+    ...(gpuShards !== undefined && { gpuShards }),
     ...(partition !== undefined && { partition }),
     ...(timeLimit !== undefined && {
       timeLimitSeconds: seconds(`timeLimit of the profile ${name}`, timeLimit),

@@ -6,7 +6,7 @@ const CONDITIONS: readonly string[] = ["Ready", "StorageMounted", "HostConfigure
 /** Trims a ClusterNode to the fields that this operator reads. Mesh, disk and link status, which are most of it, are dropped. */
 export function trimClusterNode({ status, ...object }: ClusterNodeObject): ClusterNodeObject {
   if (status === undefined) return object;
-  const { capabilities, addresses, slurm, storage, environments, conditions } = status;
+  const { capabilities, addresses, slurm, storage, environments, conditions, versions } = status;
   const { architecture, cpu, cpuTopology, memory, tmpDiskMib, gpus, gpuDevices } = capabilities ?? {};
   return {
     ...object,
@@ -26,6 +26,7 @@ export function trimClusterNode({ status, ...object }: ClusterNodeObject): Clust
         : {}),
       ...(addresses && { addresses: addresses.filter(({ type }) => type === "Mesh") }),
       ...(slurm && { slurm }),
+      ...(versions?.clusterOs !== undefined && { versions: { clusterOs: versions.clusterOs } }),
       ...(storage && {
         storage: {
           mount: { state: storage.mount.state },

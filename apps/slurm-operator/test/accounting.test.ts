@@ -1,15 +1,17 @@
-import { SlurmClusterSpecSchema, type SlurmConfig } from "@cluster-os/api";
+import { clusterNodeObject, SlurmClusterSpecSchema, type SlurmConfig } from "@cluster-os/api";
 import {
   hashOfFiles,
   managedClusterOf,
   renderConfig,
+  tracksGpus,
   withLockedUsers,
   withTmpFallback,
 } from "@cluster-os/slurm";
 import { expect } from "chai";
 import { evaluateAccounting } from "../src/plan/accounting.ts";
 import { withServices } from "../src/plan/config.ts";
-import type { NodeInfo } from "../src/plan/node-info.ts";
+import { nodeInfoOf, type NodeInfo } from "../src/plan/node-info.ts";
+import { trimClusterNode } from "../src/trim.ts";
 import { nodeInfo } from "./fixtures.ts";
 
 const UPGRADED = nodeInfo("a", { accounting: "Stopped" }, { hasStorage: true });
@@ -48,6 +50,28 @@ describe("the managed database", () => {
     const reasons = controllers.map((controller) => evaluateAccounting("Managed", controller)?.reason);
     expect(reasons).to.deep.equal(["NoController", "NotInstalled", "DatabaseDown", "Running"]);
     expect(evaluateAccounting("NoStorage", UPGRADED)).to.equal(undefined);
+  });
+});
+
+describe("GPU accounting", () => {
+  const spec = SlurmClusterSpecSchema.parse({});
+  const gpus = [{ address: "0000:01:00.0", file: "/dev/nvidia0" }];
+  const rendered = renderConfig("default", spec, [{ name: "a", labels: {}, cpus: 4, memoryMib: 8192, gpus }]);
+
+  function isOn(clusterOs: string, isReady = true): boolean {
+    const reported = trimClusterNode({ ...clusterNodeObject("b"), status: { versions: { clusterOs } } });
+    const other = { ...UPGRADED, isReady, release: nodeInfoOf(reported, false).release };
+    return tracksGpus(withServices(rendered, { spec, nodeInfos: [UPGRADED, other] }, undefined).config.files);
+  }
+
+  it("waits until no ready node has a release that would reject it", () => {
+    expect(["0.2.0", "0.3.0", "0.10.0", "1.2.0"].map((one) => isOn(one))).to.deep.equal([
+      false,
+      true,
+      true,
+      true,
+    ]);
+    expect(isOn("0.2.0", false)).to.equal(true);
   });
 });
 

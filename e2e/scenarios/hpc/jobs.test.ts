@@ -13,6 +13,7 @@ import type { LabNode } from "../../support/machines.ts";
 import { eventually, MINUTE_MS, scenario, tearDownLab } from "../../support/scenario.ts";
 import { jobState, MPI_PROGRAM, nodeStates, slurmCluster } from "../../support/slurm.ts";
 import { STORAGE_NODES, StorageCluster } from "../storage/cluster.ts";
+import { itSharesGpus } from "./shared-gpus.part.ts";
 
 const WAIT_MS = 2.5 * MINUTE_MS;
 const node = (): LabNode => cluster.three()[2];
@@ -37,6 +38,7 @@ describe("job confinement", function () {
 
   describe("limits", describeLimits);
   describe("dummy GPUs (disruptive)", describeGpus);
+  describe("shared GPUs (disruptive)", describeSharedGpus);
   describe("the switch (disruptive)", describeSwitch);
 });
 
@@ -65,12 +67,13 @@ function describeLimits(): void {
   });
 }
 
-function describeGpus(): void {
+/** Gives a node the dummy GPUs for the tests of the suite, and waits until it has registered these resources. */
+function useDummyGpus(node: () => LabNode, shardsPerGpu: number | null, registered: string): void {
   const waitForGres = (gres: string): Promise<void> =>
     eventually(
       `Gres=${gres}`,
       async () =>
-        expect(await showNode())
+        expect(await node().machine.run(["scontrol", "show", "node", node().name]))
           .to.contain(`Gres=${gres}\n`)
           .and.contain("State=IDLE+DYNAMIC_NORM "),
       WAIT_MS,
@@ -80,10 +83,10 @@ function describeGpus(): void {
     node().machine.run(["systemctl", "restart", "cluster-os-slurm-gpus", "cluster-os-node-agent"]);
 
   before(async () => {
-    await setSpec({ resources: { gpuPercent: 60 } });
+    await setSpec({ resources: { gpuPercent: 60, shardsPerGpu } });
     await plugDummyGpus(node().machine);
     await detect();
-    await waitForGres("gpu:t4:1,gpu:rtx_3090:1,withheld:1");
+    await waitForGres(registered);
   });
 
   after(async () => {
@@ -92,9 +95,25 @@ function describeGpus(): void {
     await node().machine.run(["rm", "--force", "/run/cluster-os-slurm-node/gpus.json"]);
     await unplugDummyGpus(node().machine);
     await detect();
-    await waitForGres("(null)").finally(() => setSpec({ resources: { gpuPercent: null } }));
+    await waitForGres("(null)").finally(() =>
+      setSpec({ resources: { gpuPercent: null, shardsPerGpu: null } }),
+    );
   });
+}
 
+function describeSharedGpus(): void {
+  let worker: LabNode;
+  before("a node other than the controller is chosen", async () => {
+    const controller = (await slurmCluster()).status?.activeController?.node;
+    worker = cluster.nodes.find(({ name }) => name !== controller) ?? expect.fail("there is no other node");
+  });
+  useDummyGpus(() => worker, 4, "gpu:t4:1,gpu:rtx_3090:1,withheld:1,shard:t4:4,shard:rtx_3090:4");
+  itLimitsGpus(() => worker);
+  itSharesGpus(cluster, () => worker);
+}
+
+function describeGpus(): void {
+  useDummyGpus(node, null, "gpu:t4:1,gpu:rtx_3090:1,withheld:1");
   itLimitsGpus(node);
 
   it("doctor names the card without a driver", async () => {

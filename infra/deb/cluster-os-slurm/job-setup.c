@@ -100,6 +100,14 @@ static bool keeps_tmpdir(spank_t spank, const char *base, const struct job *job)
   return value[0] != '\0' && (!is_within(value, base) || is_within(value, job->directory));
 }
 
+/* TensorFlow and JAX would take most of a shared GPU's memory at their start. The user's own values stay. */
+static void share_gpu_memory(spank_t spank) {
+  char shards[16];
+  if (spank_getenv(spank, "SLURM_SHARDS_ON_NODE", shards, sizeof shards) != ESPANK_SUCCESS) return;
+  spank_setenv(spank, "TF_FORCE_GPU_ALLOW_GROWTH", "true", 0);
+  spank_setenv(spank, "XLA_PYTHON_CLIENT_PREALLOCATE", "false", 0);
+}
+
 int slurm_spank_init(spank_t spank, int argc, char **argv) {
   struct job job;
   if (argc < 2 || spank_remote(spank) != 1 || !read_job(spank, argv[0], &job)) return 0;
@@ -110,6 +118,7 @@ int slurm_spank_init(spank_t spank, int argc, char **argv) {
   if (!keeps_tmpdir(spank, argv[0], &job)) spank_setenv(spank, "TMPDIR", exists ? job.directory : "/tmp", 1);
   /* SLURM numbers GPUs by PCI address, and CUDA by speed by default. */
   spank_setenv(spank, "CUDA_DEVICE_ORDER", "PCI_BUS_ID", 0);
+  share_gpu_memory(spank);
   /* After the job's first step, a working directory or an output file may be in the job's own /tmp. */
   enter_private_tmp(job.name, job.uid, "");
   return 0;

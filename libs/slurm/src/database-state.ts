@@ -6,6 +6,13 @@ const PROTOCOL_VERSION = 42 << 8;
 /** The trackable resources that every cluster has, in the order of their IDs. */
 const BUILT_IN_TRES = ["cpu", "mem", "energy", "node", "billing", "fs/disk", "vmem", "pages"];
 
+/**
+ * Those of GPU accounting; SLURM adds gpumem and gpuutil to gpu. libexec/slurm-accounting gives them the same IDs in the managed
+ * database, and so does slurmctld in an external one that has no others.
+ */
+const GPU_TRES = ["gres/gpu", "gres/gpumem", "gres/gpuutil", "gres/shard"];
+const FIRST_GPU_TRES_ID = 1001;
+
 /** The message types of the cached lists: users, resources, QOS and workload keys. slurmctld queries a missing list for each job. */
 const LISTS = [1406, 1477, 1447, 1452];
 const ASSOCIATIONS = 1404;
@@ -24,12 +31,29 @@ export function managedClusterId(clusterName: string): number {
  * job. The format is that of dump_assoc_mgr_state: a version and a time, then the lists.
  */
 export function emptyAccountingCache(): Readonly<Record<string, Uint8Array>> {
-  const records = BUILT_IN_TRES.map((tres, index) => {
-    const [type, name] = tres.split("/");
-    const usageAndCount = Buffer.alloc(16);
-    return Buffer.concat([usageAndCount, uint32(index + 1), text(name), text(type)]);
-  });
-  return { assoc_mgr_state: cacheOf([]), last_tres: Buffer.concat([HEADER, list(records)]) };
+  const tres = Buffer.concat([HEADER, list(tresRecords(BUILT_IN_TRES, 1))]);
+  return { assoc_mgr_state: cacheOf([]), last_tres: tres };
+}
+
+/** last_tres with the resources of GPU accounting. */
+export function gpuTresCache(): Uint8Array {
+  const records = [...tresRecords(BUILT_IN_TRES, 1), ...tresRecords(GPU_TRES, FIRST_GPU_TRES_ID)];
+  return Buffer.concat([HEADER, list(records)]);
+}
+
+/** Returns whether last_tres has all resources of GPU accounting. */
+export function hasGpuTres(cache: Uint8Array): boolean {
+  return GPU_TRES.every((tres) => Buffer.from(cache).includes(tresName(tres)));
+}
+
+function tresRecords(names: readonly string[], firstId: number): readonly Buffer[] {
+  const usageAndCount = Buffer.alloc(16);
+  return names.map((tres, index) => Buffer.concat([usageAndCount, uint32(firstId + index), tresName(tres)]));
+}
+
+function tresName(tres: string): Buffer {
+  const [type, name] = tres.split("/");
+  return Buffer.concat([text(name), text(type)]);
 }
 
 /** assoc_mgr_state with the two associations of a new database: the account root, and the user root in it. */

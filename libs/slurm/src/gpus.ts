@@ -61,6 +61,8 @@ export function gpuSettings(
   const names = [
     ...offered.map((gpu) => ["gpu", typeOf(gpu, spec) ?? []].flat().join(":")),
     ...withheld.map(() => WITHHELD_GRES),
+    // slurmd divides them evenly. With lines in gres.conf, it would exit when those have fewer shards than it has registered.
+    ...Array<string>(offered.length * (spec.resources.shardsPerGpu ?? 0)).fill("shard"),
   ];
   const gres = [...Map.groupBy(names, (name) => name)]
     .map(([name, { length }]) => `${name}:${length}`)
@@ -70,6 +72,12 @@ export function gpuSettings(
     ...(gres !== "" && { gres }),
     ...(isConfined(spec) && renderDevices.length > 0 && { renderDevices }),
   };
+}
+
+/** Counts the GPUs or shards in a GRES string. slurmctld may add their type: gpu:2 or gpu:a100:2. */
+export function gresCount(gres: string, name: string): number {
+  const items = gres.split(",").filter((one) => one.startsWith(`${name}:`));
+  return items.reduce((sum, one) => sum + Number(one.split(":").at(-1)), 0);
 }
 
 /**

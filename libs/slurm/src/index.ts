@@ -26,10 +26,14 @@ export { hasDatabase, renderDatabaseConfig } from "./database.ts";
 export { managedClusterOf, renderManagedDatabaseConfig, withManagedDatabase } from "./database-managed.ts";
 export {
   emptyAccountingCache,
+  gpuTresCache,
+  hasGpuTres,
   hasRootAccount,
   managedClusterId,
   rootAccountCache,
 } from "./database-state.ts";
+export { tracksGpus, withGpuAccounting } from "./gpu-accounting.ts";
+export { withShardCheck } from "./shards.ts";
 export { usesFairShare, withPriorities } from "./priorities.ts";
 export { JOB_OWNERS_ARGUMENTS, limitedUsers, recountArguments, withUserLimits } from "./user-limits.ts";
 export { withMail } from "./mail.ts";

@@ -3,6 +3,7 @@ import { SLURM_REASON_OWNER, type SlurmNodeSettings } from "@cluster-os/api";
 import type { RegisteredNode } from "./command-output.ts";
 import { CONFINEMENT_DRAIN } from "./confinement.ts";
 import type { DesiredDrain } from "./desired-drain.ts";
+import { gresCount } from "./gpus.ts";
 
 export type RegisteredAction =
   | { readonly kind: "set-features"; readonly node: string; readonly features: readonly string[] }
@@ -77,14 +78,11 @@ function coresOf({ cores, cpus }: SlurmNodeSettings): SlurmNodeSettings["cores"]
 }
 
 function hasGres(registered = "", desired = ""): boolean {
-  const exact = desired.split(",").filter((one) => !/^(gpu:\d+)?$/.test(one));
-  return gpusIn(registered) === gpusIn(desired) && exact.every((one) => registered.split(",").includes(one));
-}
-
-/** Counts the GPUs in a GRES string. slurmctld may add their type: gpu:2 or gpu:a100:2. */
-function gpusIn(gres = ""): number {
-  const counts = gres.split(",").map((one) => Number(/^gpu(?::[^:]+)?:(\d+)$/.exec(one)?.[1] ?? 0));
-  return counts.reduce((sum, count) => sum + count, 0);
+  const exact = desired.split(",").filter((one) => !/^((gpu|shard):\d+)?$/.test(one));
+  const hasCounts = ["gpu", "shard"].every(
+    (name) => gresCount(registered, name) === gresCount(desired, name),
+  );
+  return hasCounts && exact.every((one) => registered.split(",").includes(one));
 }
 
 function hasFeatures({ settings }: RegisteredNode, { features }: SlurmNodeSettings): boolean {

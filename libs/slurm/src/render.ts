@@ -79,6 +79,7 @@ function filesOf(
       auth: AUTH[spec.auth],
       rest: spec.rest.enabled,
       withheld: WITHHELD_GRES,
+      hasShards: spec.resources.shardsPerGpu !== undefined,
       maxNodes: MAX_NODES,
       database: spec.database,
       isTree: switches !== undefined,

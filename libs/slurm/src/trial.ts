@@ -1,4 +1,5 @@
 import type { SlurmConfig } from "@cluster-os/api";
+import { withoutGpuAccounting } from "./gpu-accounting.ts";
 
 const MAX_MESSAGE_LENGTH = 2048;
 
@@ -7,7 +8,7 @@ const MAX_MESSAGE_LENGTH = 2048;
  * would wait for it forever. Other accounting parameters are still checked.
  */
 export function trialFiles(files: SlurmConfig["files"]): SlurmConfig["files"] {
-  const slurmConf = (files["slurm.conf"] ?? "").replace(/^AccountingStorage(Type|Host)=.*\n/gm, "");
+  const slurmConf = withoutGpuAccounting(files).replace(/^AccountingStorage(Type|Host)=.*\n/gm, "");
   return { ...files, "slurm.conf": slurmConf };
 }
 

@@ -1,5 +1,6 @@
 import type { SlurmClusterSpec, SlurmConfig } from "@cluster-os/api";
 import { parameterIn, withListItems } from "./extend.ts";
+import { gresCount } from "./gpus.ts";
 import { withSubmitHooks } from "./job-submit.ts";
 import { fill } from "./render.ts";
 import { LIMIT_HOOKS } from "./templates/job-submit.ts";
@@ -12,8 +13,14 @@ const KINDS = ["cpus", "gpus", "jobs"] as const;
 /** Enforces users' limits as licenses such as user-limit.ada.cpus, which need no database (docs/adr/0064). */
 export function withUserLimits(
   config: SlurmConfig,
-  { userLimits: limits = [] }: Pick<SlurmClusterSpec, "userLimits">,
+  {
+    userLimits = [],
+    resources,
+  }: Pick<SlurmClusterSpec, "userLimits"> & Partial<Pick<SlurmClusterSpec, "resources">>,
 ): SlurmConfig {
+  // Licenses are whole numbers, so those for GPUs count shards.
+  const shards = resources?.shardsPerGpu ?? 1;
+  const limits = userLimits.map((user) => ({ ...user, ...(user.gpus && { gpus: user.gpus * shards }) }));
   const licenses = limits.flatMap((user) =>
     KINDS.flatMap((kind) =>
       user[kind] === undefined ? [] : [`${PREFIX}${user.name}.${kind}:${user[kind]}`],
@@ -23,16 +30,11 @@ export function withUserLimits(
   const nodes = Object.values(config.nodes);
   const largest = {
     cpus: Math.max(1, ...nodes.map(({ cpus }) => cpus)),
-    gpus: Math.max(0, ...nodes.map(({ gres }) => gpuCount(gres))),
+    gpus: Math.max(0, ...nodes.map(({ gres = "" }) => gresCount(gres, "gpu"))),
     sockets: Math.max(1, ...nodes.map(({ cores }) => cores?.sockets ?? 1)),
   };
-  const hooks = fill(LIMIT_HOOKS, { limits, largest, prefix: PREFIX, recount: RECOUNT });
+  const hooks = fill(LIMIT_HOOKS, { limits, largest, shards, prefix: PREFIX, recount: RECOUNT });
   return withSubmitHooks(withListItems(config, "Licenses", licenses), hooks);
-}
-
-function gpuCount(gres = ""): number {
-  const offered = gres.split(",").filter((item) => item.startsWith("gpu:"));
-  return offered.reduce((sum, item) => sum + Number(item.split(":").at(-1)), 0);
 }
 
 /** Returns the users who have a limit in these files. */

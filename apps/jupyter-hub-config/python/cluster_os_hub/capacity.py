@@ -16,6 +16,7 @@ class Resources:
     cpus: int = 0
     memory_mib: int = 0
     gpus: int = 0
+    gpu_shards: int = 0
 
 
 @dataclass(frozen=True)
@@ -28,10 +29,17 @@ class Node:
     def parse(node: dict[str, Any]) -> "Node":
         memory = node["real_memory"] - node["specialized_memory"]
         total = Resources(node["effective_cpus"], memory, _count_gpus(node["gres"]))
+        # For each GPU with shards, how many of them are in use, and how many it has.
+        shards = [
+            (int(used), int(count)) for used, count in re.findall(r"([0-9]+)/([0-9]+)", node["gres_used"])
+        ]
+        shared = [count - used for used, count in shards if used]
+        whole = max(0, total.gpus - _count_gpus(node["gres_used"]) - len(shared))
         free = Resources(
             max(0, total.cpus - node["alloc_cpus"]),
             max(0, total.memory_mib - node["alloc_memory"]),
-            max(0, total.gpus - _count_gpus(node["gres_used"])),
+            whole,
+            shards[0][1] if shards and whole else max(shared, default=0),
         )
         return Node(node["partitions"], total, free if set(node["state"]) <= USABLE_STATES else Resources())
 
@@ -53,7 +61,9 @@ def _for_pods(node: Node) -> Node:
 def most_free(nodes: Sequence[Node]) -> Resources | None:
     """What is free on the emptiest node, because a server cannot span nodes. None if all are full."""
     usable = [node.free for node in nodes if node.free.cpus and node.free.memory_mib]
-    return max(usable, key=lambda free: (free.gpus, free.memory_mib, free.cpus), default=None)
+    return max(
+        usable, key=lambda free: (free.gpus, free.gpu_shards, free.memory_mib, free.cpus), default=None
+    )
 
 
 def _count_gpus(gres: str) -> int:

@@ -34,6 +34,7 @@ class Profile(Model):
     cpus: int = Field(ge=1)
     memory_mib: int = Field(ge=1, alias="memoryMiB")
     gpus: int = Field(ge=0)
+    gpu_shards: int = Field(default=0, ge=0)
     partition: str | None = None
     time_limit_seconds: int | None = None
     image: str | None = None

@@ -31,7 +31,7 @@ def start_form(config: HubConfig, nodes: Sequence[Node] | None, now: datetime) -
         uses_slurm = profile.spawner == "slurm" or config.pods_borrow
         usable = nodes_for(profile, nodes) if uses_slurm and nodes is not None else None
         fields = [field for one in DIMENSIONS if (field := _field(profile, one, usable or []))]
-        free = _free_text(usable, now) if uses_slurm else ""
+        free = _free_text(profile, usable, now) if uses_slurm else ""
         choices.append({"profile": profile, "summary": summary(profile), "fields": fields, "free": free})
     return TEMPLATES.get_template("start-form.html").render(choices=choices)
 
@@ -73,13 +73,14 @@ def _field(profile: Profile, dimension: Dimension, nodes: Sequence[Node]) -> Fie
     )
 
 
-def _free_text(nodes: Sequence[Node] | None, now: datetime) -> str:
+def _free_text(profile: Profile, nodes: Sequence[Node] | None, now: datetime) -> str:
     if nodes is None:
         return "SLURM does not report what is free. A start may have to wait."
     free = most_free(nodes)
     if free is None:
         return f"No node had room at {now:%H:%M %Z}. A start may have to wait."
-    size = size_text(free.cpus, _round_down(free.memory_mib), free.gpus)
+    gpus, shards = (0, free.gpu_shards) if profile.gpu_shards else (free.gpus, 0)
+    size = size_text(free.cpus, _round_down(free.memory_mib), gpus, shards)
     return f"Free on the emptiest node at {now:%H:%M %Z}: {size}."
 
 

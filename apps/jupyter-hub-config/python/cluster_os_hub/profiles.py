@@ -7,15 +7,16 @@ from .config import Profile
 from .sizes import sized_profile
 
 
-def size_text(cpus: int, mib: int, gpus: int) -> str:
+def size_text(cpus: int, mib: int, gpus: int, shards: int = 0) -> str:
     memory = f"{mib / 1024:g} GiB" if mib >= 1024 and mib % 256 == 0 else f"{mib} MiB"
-    return ", ".join([_count(cpus, "CPU"), memory, *([_count(gpus, "GPU")] if gpus else [])])
+    cards = [_count(number, noun) for number, noun in ((gpus, "GPU"), (shards, "GPU shard")) if number]
+    return ", ".join([_count(cpus, "CPU"), memory, *cards])
 
 
 def summary(profile: Profile) -> str:
     parts = [
         "SLURM job" if profile.spawner == "slurm" else "Kubernetes pod",
-        size_text(profile.cpus, profile.memory_mib, profile.gpus),
+        size_text(profile.cpus, profile.memory_mib, profile.gpus, profile.gpu_shards),
     ]
     if profile.partition:
         parts.append(f"partition {profile.partition}")

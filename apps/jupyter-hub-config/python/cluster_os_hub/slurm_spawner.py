@@ -66,6 +66,8 @@ def job_description(cluster: Cluster, launch: Launch, marker: str) -> dict[str, 
         job["partition"] = profile.partition
     if profile.gpus:
         job["tres_per_node"] = f"gres/gpu:{profile.gpus}"
+    if profile.gpu_shards:
+        job["tres_per_node"] = f"gres/shard:{profile.gpu_shards}"
     if profile.time_limit_seconds:
         job["time_limit"] = {"set": True, "number": math.ceil(profile.time_limit_seconds / 60)}
     return job

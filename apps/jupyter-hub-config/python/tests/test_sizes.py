@@ -1,5 +1,6 @@
 import re
 from datetime import UTC, datetime
+from types import SimpleNamespace
 
 import pytest
 from harness import DEFAULT_CONFIG, HOSTILE, eventually
@@ -7,10 +8,11 @@ from mocks import NODES
 
 from cluster_os_hub.backend import SpawnFailure
 from cluster_os_hub.capacity import Node, Resources
-from cluster_os_hub.config import HubConfig, Maximum
+from cluster_os_hub.config import HubConfig, Maximum, Runtime
 from cluster_os_hub.form import form_options, start_form
 from cluster_os_hub.pod_settings import pod_requests
 from cluster_os_hub.sizes import sized_profile
+from cluster_os_hub.slurm_spawner import job_description
 
 CONFIG = HubConfig.model_validate(DEFAULT_CONFIG)
 POD, JOB = CONFIG.profiles
@@ -71,6 +73,28 @@ def test_gpus_of_several_types_are_counted():
         "gres_used": "gpu:a100:2(IDX:0,2),gpu:(null):0(IDX:N/A)",
     }
     assert Node.parse(NODES["nodes"][0] | gres).free == Resources(6, 11000, 3)
+
+
+def test_a_gpu_with_shards_in_use_is_not_free():
+    def free(used):
+        gres = {"gres": "gpu:t4:2,shard:t4:8", "gres_used": used}
+        resources = Node.parse(NODES["nodes"][0] | gres).free
+        return resources.gpus, resources.gpu_shards
+
+    assert free("gpu:t4:0(IDX:N/A),shard:t4:3(3/4,0/4)") == (1, 4)
+    assert free("gpu:t4:1(IDX:1),shard:t4:3(3/4,0/4)") == (0, 1)
+    assert free("gpu:t4:2(IDX:0-1),shard:t4:0(0/4,0/4)") == (0, 0)
+
+
+def test_a_profile_with_shards_shows_and_requests_them():
+    profile = POD.model_copy(update={"spawner": "slurm", "gpu_shards": 2})
+    gres = {"gres": "gpu:1,shard:4", "gres_used": "gpu:0(IDX:N/A),shard:1(1/4)"}
+    nodes = [Node.parse(NODES["nodes"][0] | gres)]
+    page = start_form(CONFIG.model_copy(update={"profiles": [profile]}), nodes, datetime.now(UTC))
+    assert "1 GiB, 2 GPU shards" in page and "10.5 GiB, 3 GPU shards." in page
+    cluster = SimpleNamespace(runtime=Runtime("hub", "http://hub"))
+    launch = SimpleNamespace(profile=profile, environment={"USER": "ada"})
+    assert job_description(cluster, launch, "marker")["tres_per_node"] == "gres/shard:2"
 
 
 def test_only_a_pooled_pod_requests_all_its_memory():

@@ -44,7 +44,7 @@ export function planTrial(
 
   // A GPU may be busy for days.
   const profiles = (spec?.profiles ?? []).filter((profile) => profile.spawner === spawner);
-  const profile = profiles.find(({ gpus }) => !gpus) ?? profiles[0];
+  const profile = profiles.find(({ gpus, gpuShards }) => !gpus && !gpuShards) ?? profiles[0];
   if (!profile) return unknown("NoProfile", "No profile uses this spawner.");
 
   const record = status?.trials?.find((one) => one.spawner === spawner && one.revision === revision);

@@ -23,6 +23,13 @@ export function accountingMode(
   return wasManaged || areUpgraded ? "Managed" : "Upgrading";
 }
 
+/** A controller of a release before 0.3.0 rejects a configuration with GPU accounting, so that is off while one could be elected. */
+export function canAccountForGpus(nodeInfos: readonly NodeInfo[]): boolean {
+  return !nodeInfos.some(
+    (node) => node.isReady && !node.isExcluded && hasSlurm(node) && /^0\.[12]\./.test(node.release ?? ""),
+  );
+}
+
 const QUEUED = "jobs run, and slurmctld queues their records";
 
 /** The condition AccountingReady; undefined if no managed database is expected. `controller` is the node on which slurmctld runs. */

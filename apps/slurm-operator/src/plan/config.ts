@@ -1,15 +1,17 @@
 import type { SlurmClusterSpec, SlurmConfig } from "@cluster-os/api";
 import {
   managedClusterOf,
+  withGpuAccounting,
   withLockedUsers,
   withMail,
   withManagedDatabase,
   withMemoryBesideLoans,
   withPriorities,
+  withShardCheck,
   withTmpFallback,
   withUserLimits,
 } from "@cluster-os/slurm";
-import { accountingMode, type AccountingMode } from "./accounting.ts";
+import { accountingMode, canAccountForGpus, type AccountingMode } from "./accounting.ts";
 import type { NodeInfo } from "./node-info.ts";
 
 export interface PlannedConfig {
@@ -17,14 +19,15 @@ export interface PlannedConfig {
   readonly accounting: AccountingMode;
 }
 
-/** Adds mail, users' limits and locks, the managed database, priorities and the default memory to a rendered configuration. `present` is the one that the nodes have now. */
+/** Adds mail, users' limits and locks, the managed database, priorities, GPU accounting and the default memory to a rendered configuration. `present` is the one that the nodes have now. */
 export function withServices(
   rendered: SlurmConfig,
   { spec, nodeInfos }: { readonly spec: SlurmClusterSpec; readonly nodeInfos: readonly NodeInfo[] },
   present: SlurmConfig | undefined,
 ): PlannedConfig {
   const accounting = accountingMode(spec, nodeInfos, managedClusterOf(present?.files ?? {}) !== undefined);
-  const config = withUserLimits(withMail(rendered, spec), spec);
+  const config = withShardCheck(withUserLimits(withMail(rendered, spec), spec), spec);
   const ordered = withPriorities(accounting === "Managed" ? withManagedDatabase(config) : config);
-  return { config: withLockedUsers(withTmpFallback(withMemoryBesideLoans(ordered))), accounting };
+  const billed = canAccountForGpus(nodeInfos) ? withGpuAccounting(ordered, spec) : ordered;
+  return { config: withLockedUsers(withTmpFallback(withMemoryBesideLoans(billed))), accounting };
 }

@@ -35,6 +35,8 @@ export interface NodeInfo {
   readonly isCatchingUp?: boolean;
   /** Which software environment it lacks, as a drain reason. */
   readonly environmentProblem?: string | undefined;
+  /** Its version of Cluster-OS. */
+  readonly release?: string | undefined;
   /** Its reported SLURM status. */
   readonly slurm: SlurmNodeStatus | undefined;
 }
@@ -65,6 +67,7 @@ export function nodeInfoOf(
     ...(findCondition(status?.conditions, "HostConfigured")?.reason === "CatchingUp" && {
       isCatchingUp: true,
     }),
+    release: status?.versions?.clusterOs,
     slurm: status?.slurm,
   };
 }

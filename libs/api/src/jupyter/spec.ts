@@ -48,6 +48,14 @@ export const JupyterProfile = withRules(
     cpus: z.int().min(1).max(4096).default(1).describe("Number of CPUs."),
     memory: StorageSize.default("1Gi").describe("Memory, for example 4Gi."),
     gpus: z.int().min(0).max(64).optional().describe("Number of GPUs."),
+    gpuShards: z
+      .int()
+      .min(1)
+      .max(64)
+      .optional()
+      .describe(
+        "Number of shards of one shared GPU, at most `resources.shardsPerGpu` of the SlurmCluster. Only with the spawner slurm, and without whole GPUs.",
+      ),
     partition: patternString(
       /^[A-Za-z0-9][A-Za-z0-9_.-]*$/,
       63,
@@ -70,6 +78,12 @@ export const JupyterProfile = withRules(
       cel: "!has(self.partition) || self.spawner == 'slurm'",
       holds: ({ partition, spawner }) => partition === undefined || spawner === "slurm",
       message: "partition needs the spawner slurm",
+    },
+    {
+      cel: "!has(self.gpuShards) || (self.spawner == 'slurm' && !has(self.gpus) && !(has(self.max) && has(self.max.gpus)))",
+      holds: ({ gpuShards, spawner, gpus, max }) =>
+        gpuShards === undefined || (spawner === "slurm" && (gpus ?? max?.gpus) === undefined),
+      message: "gpuShards needs the spawner slurm, and a profile without gpus and max.gpus",
     },
     {
       cel: "!has(self.image) || self.spawner == 'kubernetes'",

@@ -67,6 +67,8 @@ local LIMITS = {
 <% } -%>
 }
 local LARGEST = { cpus = <%= largest.cpus %>, gpus = <%= largest.gpus %>, sockets = <%= largest.sockets %> }
+-- Limits and sizes count a GPU as this many shards.
+local SHARDS = <%= shards %>
 local PREFIX, RECOUNT = "<%= prefix %>", "<%= recount %>"
 local KINDS = { "cpus", "gpus", "jobs" }
 local SIZE_FIELDS = {
@@ -88,20 +90,20 @@ local function reject(...)
 end
 
 -- Reads lists such as gres/gpu, gres/gpu:rtx_3090:2 and cpu=4,gres/gpu=2.
-local function gpus_in(list)
+local function count_in(list, name)
   local total = 0
   for item in (list or ""):gmatch("[^,]+") do
-    if ("/" .. item .. ":"):find("[/:]gpu[:=]") then total = total + tonumber(item:match("[:=](%d+)$") or 1) end
+    if ("/" .. item .. ":"):find("[/:]" .. name .. "[:=]") then total = total + tonumber(item:match("[:=](%d+)$") or 1) end
   end
   return total
 end
 
-local function gpus_per_node(job)
-  return gpus_in(job.tres_per_node) + gpus_in(job.tres_per_socket) * LARGEST.sockets
+local function count_per_node(job, name)
+  return count_in(job.tres_per_node, name) + count_in(job.tres_per_socket, name) * LARGEST.sockets
 end
 
-local function gpus_of(job, nodes, tasks)
-  return math.max(gpus_in(job.tres_per_job), gpus_per_node(job) * nodes, gpus_in(job.tres_per_task) * tasks)
+local function count_of(job, name, nodes, tasks)
+  return math.max(count_in(job.tres_per_job, name), count_per_node(job, name) * nodes, count_in(job.tres_per_task, name) * tasks)
 end
 
 local function is_exclusive(job, partitions)
@@ -118,23 +120,25 @@ local function size_of_request(job, partitions)
   local tasks = positive(job.num_tasks) or nodes * (positive(job.ntasks_per_node) or 1)
   local per_task = positive(job.cpus_per_task) or 1
   local cpus = math.max(positive(job.min_cpus) or 1, tasks * per_task, nodes * (positive(job.pn_min_cpus) or 1))
-  local exclusive = is_exclusive(job, partitions)
+  local exclusive, node_gpus = is_exclusive(job, partitions), count_per_node(job, "gpu")
   -- The size depends on the number of nodes, so the scheduler must not choose more.
-  if (exclusive or gpus_per_node(job) > 0) and not positive(job.max_nodes) then
+  if (exclusive or node_gpus + count_per_node(job, "shard") > 0) and not positive(job.max_nodes) then
     local per_node = positive(job.ntasks_per_node) or math.max(1, math.floor(LARGEST.cpus / per_task))
-    nodes = math.max(nodes, math.ceil(tasks / per_node), math.ceil(gpus_in(job.tres_per_job) / math.max(1, gpus_per_node(job))))
+    nodes = math.max(nodes, math.ceil(tasks / per_node), math.ceil(count_in(job.tres_per_job, "gpu") / math.max(1, node_gpus)))
     job.min_nodes, job.max_nodes = positive(job.min_nodes) or 1, nodes
   end
-  if exclusive then return { cpus = nodes * LARGEST.cpus, gpus = nodes * LARGEST.gpus, jobs = 1 } end
-  local gpus = gpus_of(job, nodes, tasks)
+  if exclusive then return { cpus = nodes * LARGEST.cpus, gpus = nodes * LARGEST.gpus * SHARDS, jobs = 1 } end
+  local gpus, shards = count_of(job, "gpu", nodes, tasks), count_of(job, "shard", nodes, tasks)
   if gpus == 0 and positive(job.ntasks_per_tres) then gpus = math.ceil(tasks / job.ntasks_per_tres) end
-  local per_gpu = math.max(gpus_in(job.cpus_per_tres), (positive(job.ntasks_per_tres) or 0) * per_task)
-  return { cpus = math.max(cpus, gpus * per_gpu), gpus = gpus, jobs = 1 }
+  local per_gpu = math.max(count_in(job.cpus_per_tres, "gpu"), (positive(job.ntasks_per_tres) or 0) * per_task)
+  return { cpus = math.max(cpus, gpus * per_gpu), gpus = gpus * SHARDS + shards, jobs = 1 }
 end
 
 local function size_of_record(job)
   local tasks = math.ceil(job.min_cpus / tonumber((job.tres_per_task or ""):match("cpu[:=](%d+)") or 1))
-  return { cpus = job.min_cpus, gpus = gpus_of(job, math.max(1, job.min_nodes, job.total_nodes), tasks), jobs = 1 }
+  local nodes = math.max(1, job.min_nodes, job.total_nodes)
+  local gpus = count_of(job, "gpu", nodes, tasks) * SHARDS + count_of(job, "shard", nodes, tasks)
+  return { cpus = job.min_cpus, gpus = gpus, jobs = 1 }
 end
 
 local function licenses_of(job, size, user)
@@ -161,8 +165,9 @@ function slurm_job_submit(job, partitions, uid)
     local size = size_of_request(job, partitions)
     for _, kind in ipairs(KINDS) do
       if size[kind] > (limits[kind] or math.huge) then
-        return reject("the job counts as %s=%.0f, but your limit is %d: request less, or ask an administrator to change " ..
-          "spec.userLimits of the SlurmCluster", kind, size[kind], limits[kind])
+        local unit = kind == "gpus" and SHARDS or 1
+        return reject("the job counts as %s=%.9g, but your limit is %.0f: request less, or ask an administrator to change " ..
+          "spec.userLimits of the SlurmCluster", kind, size[kind] / unit, limits[kind] / unit)
       end
     end
     job.licenses = licenses_of(job, size, job.user_name)
@@ -223,6 +228,21 @@ function slurm_job_submit(job, ...)
   if file then
     if (file:read("*a") or ""):find("<%= marker %>", 1, true) then job.pn_min_tmp_disk = 0 end
     file:close()
+  end
+  return submit(job, ...)
+end
+`;
+
+/** A job's shards on one node are all of one GPU. */
+export const SHARD_HOOKS = `
+local submit = slurm_job_submit
+
+function slurm_job_submit(job, ...)
+  for item in ((job.tres_per_node or "") .. "," .. (job.tres_per_task or "")):gmatch("shard[:=][^,]*") do
+    if tonumber(item:match("[:=](%d+)$") or 1) > <%= shardsPerGpu %> then
+      slurm.log_user("a GPU has only <%= shardsPerGpu %> shards: request fewer, or whole GPUs with --gres=gpu:COUNT")
+      return slurm.ESLURM_INVALID_GRES
+    end
   end
   return submit(job, ...)
 end

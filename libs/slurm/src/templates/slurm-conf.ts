@@ -31,7 +31,7 @@ SlurmctldParameters=enable_configless
 SlurmdParameters=config_overrides,allow_ecores
 MaxNodeCount=<%= maxNodes %>
 TreeWidth=65533
-GresTypes=gpu,<%= withheld %>
+GresTypes=gpu,<%= withheld %><%= hasShards ? ",shard" : "" %>
 <% if (database !== undefined) { -%>
 
 AccountingStorageType=accounting_storage/slurmdbd

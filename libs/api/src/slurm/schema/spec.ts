@@ -38,6 +38,14 @@ const Resources = z.object({
     .describe(
       "Percentage of a node's GPUs that jobs may use, rounded up. Jobs get the GPUs with the lowest PCI addresses; assign only the others to pods.",
     ),
+  shardsPerGpu: z
+    .int()
+    .min(2)
+    .max(64)
+    .optional()
+    .describe(
+      "Lets up to this many jobs share a GPU, each with `--gres=shard:1`. They share its memory without isolation. A job with `--gres=gpu:1` still gets a whole GPU. A new value drains each node with GPUs until its jobs have ended. Remove it only while no job has a shard: SLURM would consider that job's GPU free.",
+    ),
 });
 
 const SHORTEST_S = 600;

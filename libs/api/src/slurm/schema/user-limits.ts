@@ -12,7 +12,7 @@ export const UserLimits = z
         "Maximum number of CPUs that the user's running jobs request in total.",
       ),
       gpus: Limit.optional().describe(
-        "Maximum number of GPUs that the user's running jobs request in total.",
+        "Maximum number of GPUs that the user's running jobs request in total. A shard counts as its fraction of a GPU.",
       ),
       jobs: Limit.optional().describe("Maximum number of running jobs. Each task of an array is a job."),
     }),

@@ -19,7 +19,7 @@ import {
   type DatabaseSetting,
 } from "../database.ts";
 import { daemonEnvironment, signerEnvironment } from "../files.ts";
-import { seedRootAccount } from "./accounting-cache.ts";
+import { seedAccountingCache } from "./accounting-cache.ts";
 import { readSecret, readTexts, SLURM_PATHS, writeSecret, writeTexts } from "./files.ts";
 import { attempt, UNIT_TIMEOUT_MS } from "./programs.ts";
 
@@ -71,7 +71,7 @@ export async function seedAccountingState(files?: ConfigFiles["files"]): Promise
   const loaded = files ?? (await readTexts(SLURM_PATHS.controller));
   const cluster = managedClusterOf(loaded);
   if (cluster !== undefined) await seedManagedState(cluster);
-  await seedRootAccount(loaded);
+  await seedAccountingCache(loaded);
 }
 
 async function seedManagedState(cluster: string): Promise<void> {
