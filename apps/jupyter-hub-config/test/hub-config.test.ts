@@ -58,7 +58,9 @@ describe("the hub's configuration", () => {
 
   it("passes on the shards of a SLURM profile without whole GPUs, and rejects others", () => {
     const profile = { name: "a", spawner: "slurm", gpuShards: 2 };
-    expect(hubConfig(JupyterHubSpec.parse({ profiles: [profile] }), SITE).profiles[0]).to.include({ gpuShards: 2 });
+    expect(hubConfig(JupyterHubSpec.parse({ profiles: [profile] }), SITE).profiles[0]).to.include({
+      gpuShards: 2,
+    });
     for (const change of [{ spawner: "kubernetes" }, { gpus: 1 }, { max: { gpus: 1 } }, { gpuShards: 0 }])
       expect(() => JupyterHubSpec.parse({ profiles: [{ ...profile, ...change }] })).to.throw("gpuShards");
   });
