@@ -88,6 +88,7 @@ describe(`a cluster of release ${LAST_RELEASE.commit.slice(0, 7)} with every fea
     });
     it("the bundle has brought the new dependencies, and no recommended tool", () =>
       Promise.all(cluster.machines.map(expectOnlyDependenciesAdded)));
+    it("a time zone reaches the running job", () => cluster.data.expectNewTimeZone());
     itRunsNewWork(cluster);
     it("the new version stores a group, loans, a snapshot and a backup", () => later.create(cluster.nodes));
   });

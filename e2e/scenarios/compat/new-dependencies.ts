@@ -7,6 +7,7 @@ const LACKED = [
   ...["cifs-utils", "nfs-common", "xauth", "libglvnd0", "libice6", "libxrender1", "cmake"],
   ...["fonts-freefont-otf", "fonts-symbola", "fonts-wqy-microhei"],
 ];
+const RPCBIND = ["rpcbind.service", "rpcbind.socket"];
 const LOAD = 'import ctypes; [ctypes.CDLL(f"lib{name}") for name in ("GL.so.1", "SM.so.6", "Xrender.so.1")]';
 
 export async function removeNewPackages(machine: Machine): Promise<void> {
@@ -19,11 +20,21 @@ export async function removeNewPackages(machine: Machine): Promise<void> {
     "--autoremove",
     ...LACKED,
   ]);
+  // The lab masks them, and a PC does not.
+  await machine.run(["systemctl", "unmask", ...RPCBIND]);
 }
 
 export async function expectOnlyDependenciesAdded(machine: Machine): Promise<void> {
   await machine.run(["python3", "-c", LOAD]);
   await machine.run(["ls", "/usr/sbin/mount.nfs", "/usr/sbin/mount.cifs", "/usr/bin/xauth"]);
   expect((await machine.exec(["test", "-e", "/usr/bin/cmake"])).exitCode, "cmake is missing").to.equal(1);
+  const states = await machine.run([
+    "systemctl",
+    "show",
+    "--value",
+    "-pActiveState,UnitFileState",
+    ...RPCBIND,
+  ]);
+  expect(new Set(states.trim().split(/\s+/)), "rpcbind").to.have.all.keys("inactive", "disabled");
   expect(await machine.run(["env", "LC_ALL=en_US.UTF-8", "locale", "charmap"])).to.equal("UTF-8\n");
 }

@@ -6,7 +6,7 @@ import { findCondition } from "@cluster-os/api";
 import type { Lab, Machine } from "@cluster-os/lab";
 import type { HubUser } from "@cluster-os/tools/jupyter-client";
 import { expect } from "chai";
-import { clusterOs, kubectl } from "../../support/cluster-os.ts";
+import { clusterOs, kubectl, patch } from "../../support/cluster-os.ts";
 import { expectPdfExport } from "../../support/everyday.ts";
 import { waitForVersion } from "../../support/environments.ts";
 import { addHubUser, newPassword, reachHub, WHO_AND_WHERE, type HubAccess } from "../../support/jupyter.ts";
@@ -141,6 +141,16 @@ export class UserData {
       const result = await this.#hub.client.call("submitForm", { hub: this.#hub.url, user: name, ...form });
       expect(result.session !== undefined, `a session, after status ${result.status}`).to.equal(true);
     });
+  }
+
+  /** Sets a time zone, which a new step of the running job then has on every node. */
+  async expectNewTimeZone(): Promise<void> {
+    await patch("clusterconfiguration", "cluster", { spec: { timeZone: "Asia/Kolkata" } });
+    const step = `srun --jobid=${this.#before.runningJob} --overlap date +%z`;
+    await eventually("the time zone", async () =>
+      expect((await this.#shell(step)).split("\n")).to.deep.equal(this.#machines.map(() => "+0530")),
+    );
+    await this.#expectJobRunning();
   }
 
   async expectNewPodReadsVolume(): Promise<void> {
