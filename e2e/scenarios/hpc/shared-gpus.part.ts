@@ -54,9 +54,9 @@ export function itSharesGpus(cluster: StorageCluster, node: () => LabNode): void
     await must(["user", "remove", user]).catch(() => undefined);
   });
 
-  it("lets a job with a shard open only that GPU, as its GPU 0", async () => {
-    const seen = await outputOf(node(), `${SHOW_GPUS}; ${SHOW_VARIABLES}`, "--gres=shard:rtx_3090:1");
-    expect(seen).to.deep.equal(["cuda=0 rocr=", "/dev/nvidia1", "true/false"]);
+  it("lets a job with a shard open only that GPU", async () => {
+    const seen = await outputOf(node(), `${SHOW_GPUS}; ${SHOW_VARIABLES}`, "--gres=shard:1");
+    expect(seen).to.deep.equal(["cuda=0 rocr=", "/dev/nvidia0", "true/false"]);
   });
 
   it("shares a GPU while a job for all of it waits, and reports both in sreport", async () => {
@@ -68,7 +68,7 @@ export function itSharesGpus(cluster: StorageCluster, node: () => LabNode): void
         .match(/(?<=CPUEfctv=|ThreadsPerCore=)\d+/g)
         ?.map(Number) ?? [];
     const shards: string[] = [];
-    while (shards.length < Math.min(4, cpus / threads)) shards.push(await submit("shard:t4:1"));
+    while (shards.length < Math.min(4, cpus / threads)) shards.push(await submit("shard:1"));
     for (const job of shards) await waitForState(node(), job, "RUNNING");
     const [first = "", ...others] = shards;
     const whole = await submit("gpu:t4:1");

@@ -3,7 +3,7 @@ import { hasSiteScript, withSubmitHooks } from "./job-submit.ts";
 import { fill } from "./render.ts";
 import { SHARD_HOOKS } from "./templates/job-submit.ts";
 
-/** Rejects a request for more shards than one GPU has. SLURM would accept it on a node with several GPUs, and never start it. */
+/** Rejects shards with a type, and more shards than one GPU has. SLURM would accept both requests, and never start them. */
 export function withShardCheck(
   config: SlurmConfig,
   { resources: { shardsPerGpu } }: Pick<SlurmClusterSpec, "resources">,

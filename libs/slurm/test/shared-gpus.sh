@@ -56,16 +56,20 @@ register_again shared
 inside scontrol --json show nodes >"$seen/registered.json"
 
 {
-  variables --gres=shard:rtx_3090:1
-  XLA_PYTHON_CLIENT_PREALLOCATE=true variables --gres=shard:t4:2
+  submit grace first-gpu --gres=gpu:t4:1 >/dev/null
+  slowly shows first-gpu RUNNING
+  variables --gres=shard:1
+  cancel_all
+  XLA_PYTHON_CLIENT_PREALLOCATE=true variables --gres=shard:2
   variables --gres=gpu:rtx_3090:1
   variables --exclusive --gres=gpu:2
   variables
 } >"$seen/variables"
 submit grace large --gres=shard:5 >"$seen/too-many" 2>&1 || true
+submit grace typed --gres=shard:t4:1 >"$seen/typed" 2>&1 || true
 submit ada large --gres=gpu:2 >"$seen/over-limit" 2>&1 || true
 
-for number in 1 2 3 4; do submit ada "shard$number" --gres=shard:t4:1; done
+for number in 1 2 3 4; do submit ada "shard$number" --gres=shard:1; done
 slowly shows shard4 RUNNING
 submit ada shard5 --gres=shard:1
 slowly shows shard5 Licenses

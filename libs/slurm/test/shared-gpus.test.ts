@@ -142,7 +142,8 @@ describe("shards and GPU accounting, with the real SLURM and MariaDB", () => {
     expect(await result("sharing")).to.equal(`${FOUR},shard5 PENDING,whole PENDING`);
   });
 
-  it("rejects more shards than a GPU has, and states a limit in GPUs", async () => {
+  it("rejects typed shards and more than a GPU has, and states a limit in GPUs", async () => {
+    expect(await result("typed")).to.include("shards have no type");
     expect(await result("too-many")).to.include("a GPU has only 4 shards");
     expect(await result("over-limit")).to.include("counts as gpus=2, but your limit is 1:");
   });

@@ -233,13 +233,16 @@ function slurm_job_submit(job, ...)
 end
 `;
 
-/** A job's shards on one node are all of one GPU. */
+/** A job's shards on one node are all of one GPU. SLURM records them without a type, so no step could start with one. */
 export const SHARD_HOOKS = `
 local submit = slurm_job_submit
 
 function slurm_job_submit(job, ...)
   for item in ((job.tres_per_node or "") .. "," .. (job.tres_per_task or "")):gmatch("shard[:=][^,]*") do
-    if tonumber(item:match("[:=](%d+)$") or 1) > <%= shardsPerGpu %> then
+    if item:find("^shard:%a") then
+      slurm.log_user("shards have no type: request --gres=shard:COUNT, and choose the GPU with --nodelist or --partition")
+      return slurm.ESLURM_INVALID_GRES
+    elseif tonumber(item:match("[:=](%d+)$") or 1) > <%= shardsPerGpu %> then
       slurm.log_user("a GPU has only <%= shardsPerGpu %> shards: request fewer, or whole GPUs with --gres=gpu:COUNT")
       return slurm.ESLURM_INVALID_GRES
     end
