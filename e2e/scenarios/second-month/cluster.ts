@@ -21,6 +21,12 @@ export class SecondMonth extends PowerCluster {
     this.#hub = await reachHub(this.lab, this.first.machine, 8 * MINUTE_MS);
   }
 
+  /** Either machine may create the cluster. The one that did has the first address, and is the server. */
+  override async findNodes(): Promise<readonly LabNode[]> {
+    const nodes = await super.findNodes();
+    return (this.nodes = nodes.toSorted((a, b) => a.meshAddress.localeCompare(b.meshAddress)));
+  }
+
   get hub(): HubAccess {
     return this.#hub ?? expect.fail("the cluster has not booted");
   }
