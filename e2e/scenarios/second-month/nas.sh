@@ -40,7 +40,7 @@ serve_smb() {
 serve() {
   local path
   # systemd's socket is below /run.
-  mount --mkdir --bind /run /var/tmp/nas-run
+  mount --mkdir --bind --make-private /run /var/tmp/nas-run
   for path in /run /mnt /var/lib/nfs /var/lib/samba; do mount -t tmpfs -o mode=0755 tmpfs "$path"; done
   mount --mkdir -t tmpfs -o mode=1777 tmpfs /mnt/nfs
   mount -t nfsd nfsd /proc/fs/nfsd
