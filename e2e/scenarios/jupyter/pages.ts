@@ -60,7 +60,8 @@ export async function submitLogin(page: Page): Promise<readonly string[]> {
 }
 
 export async function logIn(page: Page, name: string, password: string): Promise<readonly string[]> {
-  await page.goto(new URL("/hub/login?next=/hub/home", page.url()).href);
+  // Without an administrator, the plain login page redirects to the setup page.
+  await page.goto(new URL("/hub/login?existing=1&next=/hub/home", page.url()).href);
   await page.fill("#username_input", name);
   await page.fill("#password_input", password);
   return submitLogin(page);

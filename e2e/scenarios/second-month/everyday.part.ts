@@ -82,7 +82,7 @@ export function everyday(cluster: SecondMonth): void {
           caFile: cluster.hub.caFile,
         });
         const page = await chromium.newPage();
-        page.setDefaultTimeout(4 * MINUTE_MS * cluster.slowness);
+        page.setDefaultTimeout(MINUTE_MS * cluster.slowness);
         await page.goto(FRONT_DOOR_URL);
         expect(await logIn(page, user.name, password)).to.deep.equal([]);
         await page.goto(`${FRONT_DOOR_URL}/user/${user.name}/lab/tree/report.ipynb`);
