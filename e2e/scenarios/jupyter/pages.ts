@@ -97,9 +97,12 @@ export async function exportThroughMenu(page: Page, format: string, file: string
   await page.locator("#jupyterlab-splash").waitFor({ state: "detached" });
   await page.locator(".jp-NotebookPanel:visible .jp-Cell").first().waitFor();
   await page.getByRole("menuitem", { name: "File", exact: true }).click();
-  await page.getByText("Save and Export Notebook As").click();
   const entries = page.locator('[data-command="notebook:export-to-format"] .lm-Menu-itemLabel');
-  await entries.first().waitFor();
+  // JupyterLab loads the formats after the notebook, and closes the submenu when it adds them.
+  await timed("the formats", async () => {
+    await page.getByText("Save and Export Notebook As").click();
+    return entries.first().isVisible();
+  });
   const offered = await entries.allInnerTexts();
   const [download] = await Promise.all([
     page.waitForEvent("download"),
