@@ -98,7 +98,7 @@ export function createOperator(options: OperatorContext): Manager {
   const enqueue = (): void => controller.enqueue(SLURM_CLUSTER_NAME);
   const controller = addController("slurmcluster", reconcile, { onStart: enqueue });
   for (const { store } of [slurmClusters, clusterNodes, nodes, revocations])
-    store.onChange(onDifference(enqueue));
+    store.onChange(onDifference<KubeObject>(enqueue));
   environments.store.onChange(onDifference(enqueue, requiredVersionsOf));
   leases.store.onChange((change) => {
     const { kind, object } = change;
