@@ -1,4 +1,4 @@
-/** containerd and the kubelet do not flush most of a new pod's files, so a power cut can leave them empty. */
+/** A pod's start is interrupted. containerd and the kubelet do not flush most of its files, so a power cut can leave them empty. */
 import { expect } from "chai";
 import { MINUTE_MS, scenario, SLOW_NODES, tearDownLab } from "../../support/scenario.ts";
 
@@ -16,7 +16,7 @@ function podField(path: string): Promise<string> {
   return cluster.kubectl("get", "pod", NAME, `--output=jsonpath={${path}}`);
 }
 
-async function startPod(): Promise<void> {
+async function createPod(): Promise<void> {
   const metadata = { name: NAME };
   await cluster.create({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { setting: "intact" } });
   await cluster.create({
@@ -37,8 +37,10 @@ async function startPod(): Promise<void> {
       ],
     },
   });
-  await cluster.timed("the pod runs", async () => (await podField(".status.phase")) === "Running");
 }
+
+const awaitPod = (): Promise<unknown> =>
+  cluster.timed("the pod runs", async () => (await podField(".status.phase")) === "Running");
 
 describe("a pod that started just before a power cut", function () {
   this.timeout(10 * MINUTE_MS);
@@ -48,7 +50,8 @@ describe("a pod that started just before a power cut", function () {
     await cluster.eventually("the node", () => cluster.findNodes());
     const { machine } = cluster.first;
     const marker = (await machine.run(["mktemp"])).trim();
-    await startPod();
+    await createPod();
+    await awaitPod();
     // What a cut empties depends on the timing of writeback. This is the worst case.
     const newFiles = ["find", ...UNFLUSHED, "-xdev", "-type", "f", "-newer", marker, "-print"];
     const emptied = await machine.run([...newFiles, "-exec", "truncate", "--size=0", "{}", "+"]);
@@ -77,5 +80,20 @@ describe("a pod that started just before a power cut", function () {
     const isGone = async (): Promise<boolean> =>
       (await cluster.kubectl("get", "pod", NAME, "--ignore-not-found")) === "";
     await cluster.timed("the pod is gone", isGone);
+  });
+
+  it("gets its limits if the kubelet stopped right after it had created the pod's slice", async () => {
+    const { machine } = cluster.first;
+    const signal = (name: string) =>
+      machine.run(["systemctl", "kill", "--kill-whom=main", `--signal=${name}`, "kubelet"]);
+    await signal("STOP");
+    await createPod();
+    const slice = `kubepods-besteffort-pod${(await podField(".metadata.uid")).replaceAll("-", "_")}.slice`;
+    await machine.run(["systemctl", "start", slice]);
+    await signal("KILL");
+    await awaitPod();
+    const weight = `/sys/fs/cgroup/kubepods.slice/kubepods-besteffort.slice/${slice}/cpu.weight`;
+    expect(await machine.run(["cat", weight])).to.equal("1\n");
+    expect(await podField(".status.resources.requests.cpu")).to.equal("");
   });
 });
