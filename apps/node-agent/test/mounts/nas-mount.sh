@@ -79,14 +79,14 @@ hang() {
   show
 }
 
-# systemd's part is played by a script: the share has a stop job for as long as it is mounted.
+# systemd's part is played by a script: the share has a stop job for as long as it is mounted. $1 is its state.
 begin_shutdown() {
   declare_share 1 tmpfs rw
   watch
   await Mounted
   kill $!
   mkdir bin
-  printf '%s\n' '#!/bin/sh' "case \$1 in is-*) echo stopping ;; *) grep ' $PWD/nas/data ' /proc/self/mountinfo ;; esac" >bin/systemctl
+  printf '%s\n' '#!/bin/sh' "case \$1 in is-*) echo $1 ;; *) grep ' $PWD/nas/data ' /proc/self/mountinfo ;; esac" >bin/systemctl
   chmod +x bin/systemctl
   PATH=$PWD/bin:$PATH "$program" stop data &
   sleep 2
@@ -94,14 +94,15 @@ begin_shutdown() {
 }
 
 shutdown() {
-  begin_shutdown
+  begin_shutdown stopping
   umount nas/data
   wait $!
   grep -c " $PWD/" /proc/self/mountinfo || true
 }
 
+# A dead share can block systemd.
 dead_at_shutdown() {
-  begin_shutdown
+  begin_shutdown ''
   exec 9<>/dev/fuse
   mount --internal-only -t fuse -o fd=9,rootmode=40000,user_id=0,group_id=0 silent dev/cluster-os-mounts/data
   wait $!

@@ -54,7 +54,7 @@ describe("nas-mount", function () {
     ]);
   });
 
-  it("keeps probing during a shutdown, and gives up a share that hangs", async () => {
+  it("keeps probing during a shutdown, and gives up a share that hangs while systemd is silent", async () => {
     expect(await run("shutdown")).to.deep.equal(["waits for the users", "0"]);
     expect((await run("dead_at_shutdown")).join()).to.match(/^waits for the users,giving up \/nas\/data/);
   });
