@@ -4,6 +4,7 @@ import {
   ClusterNode,
   clusterNodeObject,
   findCondition,
+  JupyterHub,
   NAMESPACE,
   nodeIndexObject,
   nodeLeaseObject,
@@ -26,6 +27,7 @@ import { FakeApiServer, NO_FAULTS, randomFaults } from "@cluster-os/kube/testing
 import { randomInteger, seededRng, silentLogger } from "@cluster-os/std";
 import { delay, systemClock, waitFor } from "@cluster-os/std/drivers";
 import { expect } from "chai";
+import { CLASSES, INGRESSES } from "../src/addons/ingresses.ts";
 import { API_SERVICES } from "../src/addons/metrics-api.ts";
 import { CONFIGURATIONS } from "../src/addons/policy-enforcement.ts";
 import { createOperator } from "../src/operator.ts";
@@ -49,6 +51,9 @@ describe(`clusternode-operator on an API server with injected faults (SEED=${SEE
       CLUSTER_NODES,
       CONFIGURATIONS,
       API_SERVICES,
+      INGRESSES,
+      CLASSES,
+      resourceOfDefinition(JupyterHub),
       ...Object.values(RESOURCES),
     ] as never);
     const { world } = fake;

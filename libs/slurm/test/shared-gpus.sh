@@ -3,6 +3,7 @@
 # changes to DIR/shared before the database has ever run, and ends with DIR/halves and DIR/whole. DIR/state and DIR/database are
 # the files that node-agent writes, and DIR/gres has each configuration's registration. DIR/trial is for node-agent's validation.
 # The results are written to DIR/seen.
+# shellcheck disable=SC2016,SC2317 # Jobs expand their own variables, and "eventually" calls the functions.
 set -euo pipefail
 . "$(dirname "$0")/sandbox.sh"
 . "$(dirname "$0")/queue.sh"

@@ -38,13 +38,13 @@ import { CONFIGURATIONS } from "./policy-enforcement.ts";
 const TRAEFIK = { namespace: "kube-system", name: "cluster-os-traefik" };
 const ROUTES = { namespace: NAMESPACE, name: INGRESS_ROUTES.name };
 const NETWORKING = { group: "networking.k8s.io", version: "v1" };
-const INGRESSES: Resource<Ingress> = {
+export const INGRESSES: Resource<Ingress> = {
   ...NETWORKING,
   kind: "Ingress",
   plural: "ingresses",
   namespaced: true,
 };
-const CLASSES: Resource = {
+export const CLASSES: Resource = {
   ...NETWORKING,
   kind: "IngressClass",
   plural: "ingressclasses",
