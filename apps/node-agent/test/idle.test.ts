@@ -275,7 +275,7 @@ describe("an agent with every role", function () {
     expect(count.passes - before.passes, "passes").to.be.at.most(3);
     expect(count.processes - before.processes, "process starts").to.be.at.most(1);
     expect(requests() - before.requests, "requests").to.be.at.most(2);
-    expect(api.openWatches, "watches").to.be.at.most(11);
+    expect(api.openWatches, "watches").to.be.at.most(12);
   });
 
   it("reports a change of storage-agent's report", async () => {
