@@ -137,6 +137,30 @@ export async function expectShares(cluster: SecondMonth, node: LabNode): Promise
   expect((await node.machine.exec(["pgrep", "--list-name", "^rpc(bind|\\.)"])).stdout).to.equal("");
 }
 
+/** Returns the journal of the shutdown, which no share may have held up. */
+async function powerOffAndOn(cluster: SecondMonth, { name, machine }: LabNode): Promise<string> {
+  await machine.exec(["systemctl", "poweroff", "--no-block"]);
+  const isOff = async (): Promise<boolean> =>
+    !(await cluster.running()).some(({ number }) => number === machine.number);
+  await cluster.timed(`the poweroff of ${name}`, isOff, 3 * MINUTE_MS);
+  await cluster.recover();
+  const log = await machine.run(["journalctl", "--boot=-1", "--since=-30min", "--output=cat"]);
+  expect(log).not.to.match(/(run-|nas-|cluster-os-mount).*(timed out|still around)/);
+  return log;
+}
+
+/** Powers a node other than the first off, while programs have a file open on each share and write to it as they stop. */
+export async function expectSavedAtPoweroff(cluster: SecondMonth, node: LabNode): Promise<void> {
+  const files = SHARES.map((name) => `/nas/${name}/last`);
+  for (const file of files) {
+    const writer = `trap 'echo saved; exit' TERM; exec >${file}; sleep infinity & wait`;
+    await node.machine.run(["systemd-run", "--uid=nobody", "--slice=user.slice", "sh", "-c", writer]);
+  }
+  await cluster.waitForValue("the writers", () => node.machine.run(["ls", ...files]));
+  expect(await powerOffAndOn(cluster, node)).not.to.include("giving up /nas");
+  expect(await cluster.first.machine.run(["cat", ...files])).to.equal("saved\n".repeat(files.length));
+}
+
 /** Drops all packets to the NAS of {@link nas}, and powers the second node off. Run it last. */
 export function deadNas(cluster: SecondMonth): void {
   const filter = async (rules: string): Promise<void> => {
@@ -200,15 +224,7 @@ export function deadNas(cluster: SecondMonth): void {
   it("does not hold up a poweroff or a boot, and the shares return with the NAS", async () => {
     await cluster.stopNotebooks();
     const node = second(cluster);
-    const { machine } = node;
-    await machine.exec(["systemctl", "poweroff", "--no-block"]);
-    const isOff = async (): Promise<boolean> =>
-      !(await cluster.running()).some(({ number }) => number === machine.number);
-    await cluster.timed(`the poweroff of ${node.name}`, isOff, 3 * MINUTE_MS);
-    await cluster.recover();
-    const log = await machine.run(["journalctl", "--boot=-1", "--since=-30min", "--output=cat"]);
-    expect(log).to.include("giving up /nas/data");
-    expect(log).not.to.match(/(run-|nas-|cluster-os-mount).*(timed out|still around)/);
+    expect(await powerOffAndOn(cluster, node)).to.include("giving up /nas/data");
     await awaitStates("Failed", "Unavailable");
     expect(await cluster.inJob(node, "echo ran")).to.equal("ran");
     await filter("");

@@ -4,7 +4,7 @@ import { SecondMonth } from "./cluster.ts";
 import { everyday } from "./everyday.part.ts";
 import { expectCaughtUp, hostsTests } from "./hosts.part.ts";
 import { expectIngressThrough, ingress } from "./ingress.part.ts";
-import { deadNas, expectShares, nas } from "./nas.part.ts";
+import { deadNas, expectSavedAtPoweroff, expectShares, nas } from "./nas.part.ts";
 import { expectTimeZone, timeZone } from "./time-zone.part.ts";
 
 const cluster = scenario(
@@ -48,6 +48,11 @@ describe("a lab's second month", function () {
         await cluster.recover();
       }
     });
+  });
+
+  describe("working NAS:", () => {
+    it("gets the last writes of a node that is powered off", () =>
+      expectSavedAtPoweroff(cluster, cluster.three()[2]));
   });
 
   describe("dead NAS:", () => deadNas(cluster));
