@@ -11,6 +11,8 @@ const RPCBIND = ["rpcbind.service", "rpcbind.socket"];
 const LOAD = 'import ctypes; [ctypes.CDLL(f"lib{name}") for name in ("GL.so.1", "SM.so.6", "Xrender.so.1")]';
 
 export async function removeNewPackages(machine: Machine): Promise<void> {
+  // The lab's NFS server goes with nfs-common, and its removal fails while it is masked.
+  await machine.run(["systemctl", "unmask", "nfs-server.service"]);
   await machine.run([
     "env",
     "DEBIAN_FRONTEND=noninteractive",
