@@ -3,10 +3,10 @@ import type { Machine } from "@cluster-os/lab";
 import type { Sample } from "./rows.ts";
 
 const PROGRAM = "/var/tmp/bench-ping-pong";
-/** Lab machines share the host's CPUs, and SLURM binds the jobs of each to the same one. This gives each rank its own. */
+/** Containers share the host's CPUs, and SLURM binds the jobs of each to the same one. This gives each rank its own. A guest has only one. */
 const RANK = `
 if [ -w /sys/fs/cgroup/cpuset/cgroup.procs ]; then echo $$ >/sys/fs/cgroup/cpuset/cgroup.procs; fi
-taskset --cpu-list --pid "$SLURM_PROCID" $$ >/dev/null || echo "rank $SLURM_PROCID has no CPU of its own" >&2
+[ "$(nproc --all)" = 1 ] || taskset --cpu-list --pid "$SLURM_PROCID" $$ >/dev/null || echo "rank $SLURM_PROCID has no CPU of its own" >&2
 exec ${PROGRAM}`;
 const TABLE = "table inet cluster_os";
 
