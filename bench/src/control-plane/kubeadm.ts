@@ -162,6 +162,8 @@ function registration(machine: Machine): object {
     name: nameOf(machine),
     criSocket: "unix:///run/containerd/containerd.sock",
     imagePullPolicy: "Never",
+    // kubeadm rejects cgroup v1 since 1.35, also if the kubelet allows it.
+    ignorePreflightErrors: ["SystemVerification"],
     kubeletExtraArgs: [{ name: "node-ip", value: addressOf(machine) }],
   };
 }
