@@ -94,7 +94,7 @@ After each round, the test checks that:
 - slurmctld runs on exactly one node
 - every retained snapshot exists, with the files that were flushed before its request: all for the newest, the last ${SAMPLE_SIZE} for the others
 - each of its pods has one loan, every loan has a pod, no node is overcommitted, and a new pod gets a loan
-- the status command named a problem whenever a job or a write to /home had failed for two minutes
+- the status command named a problem whenever a job or a write to /home had failed for two minutes, times the timeoutScale
 
 ## Results
 
