@@ -2,6 +2,16 @@ import type { Machine } from "@cluster-os/lab";
 
 const PKI = "/etc/kubernetes/pki";
 
+/** curl cannot read a kubeconfig, so the first request after a boot copies the administrator's certificate and key out of it. */
+const ADMIN = "/run/bench-admin";
+const WITH_ADMIN = `
+  umask 077
+  extract() {
+    sed -n "s/^ *client-$1-data: //p" /etc/kubernetes/admin.conf | base64 --decode >${ADMIN}.$$ && mv ${ADMIN}.$$ ${ADMIN}.$2
+  }
+  test -s ${ADMIN}.key || { extract certificate crt && extract key key; }
+  exec "$@"`;
+
 /** The request timeout. It is short, so that a request to a dead server fails quickly. */
 const REQUEST_S = 2;
 
@@ -48,7 +58,7 @@ export class ServerApi {
   }
 
   async #kubernetes(path: string, extraArgs: readonly string[] = []) {
-    const args = curl(`${PKI}/ca.crt`, `${PKI}/apiserver-kubelet-client`);
+    const args = ["sh", "-c", WITH_ADMIN, "sh", ...curl(`${PKI}/ca.crt`, ADMIN)];
     return this.machine.exec([...args, ...extraArgs, `${this.#endpoint}${path}`]);
   }
 }
