@@ -66,6 +66,8 @@ export function describeRepair({ lab, nodes, node }: LanCluster): void {
     await eventually("all rules", async () => {
       const report = FirewallReport.parse(JSON.parse(await must(["firewall", machine.name, "-o", "json"])));
       expect(report.isInPlace, "the firewall is in place").to.equal(true);
+      // A probe's pod makes the network policy controller write rules, which can cost kube-proxy an attempt.
+      expect(await machine.run(["iptables-save", "-t", "nat"])).to.include("-A KUBE-POSTROUTING");
       await fetchPage();
     });
   });

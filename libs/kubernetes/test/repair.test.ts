@@ -201,6 +201,27 @@ describe("host repair with the real iptables, in a network namespace", function 
     expect((await mangle("-S")).stdout).to.not.include("CANARY");
   });
 
+  it("makes kube-proxy try again until it has written its rules after a flush", async () => {
+    const { node, repair } = await setUp(kubeadmDistribution, holder?.pid);
+    const iptables = (table: string, ...args: string[]) =>
+      node.inNamespace("iptables-nft", "-t", table, ...args);
+    /** kube-proxy puts its canary back after each attempt. */
+    const keepsCanary = async () => {
+      await iptables("mangle", "-N", "KUBE-PROXY-CANARY");
+      await repair();
+      return (await iptables("mangle", "-S")).stdout.includes("CANARY");
+    };
+    await repair();
+    await node.inNamespace("nft", "flush", "ruleset");
+    await repair();
+    expect(await keepsCanary(), "the attempt failed at once").to.equal(false);
+    await iptables("nat", "-N", "KUBE-POSTROUTING");
+    await iptables("nat", "-I", "POSTROUTING", "-j", "KUBE-POSTROUTING");
+    expect(await keepsCanary(), "the attempt added only its jumps").to.equal(false);
+    await iptables("nat", "-A", "KUBE-POSTROUTING", "-j", "RETURN");
+    expect(await keepsCanary(), "the attempt succeeded").to.equal(true);
+  });
+
   it("routes exactly the declared ports to kube-proxy's node ports", async () => {
     const { node, repair } = await setUp(kubeadmDistribution, holder?.pid);
     const portsWith = async (...openPorts: OpenPorts[]) => {

@@ -6,7 +6,7 @@ import { PATHS } from "../../settings.ts";
 import { attempt, type Context } from "../context.ts";
 import { execute } from "../host/programs.ts";
 import { readPlacement } from "../kubeadm/host-setup.ts";
-import { repairPodRules, setNodePorts } from "./packet-rules.ts";
+import { repairPodRules, restoreProxyRules, setNodePorts } from "./packet-rules.ts";
 import { timeoutsOf } from "../host/timeouts.ts";
 
 /** Files and /proc are cheap to read. Packet rules need a process for each chain, so they are checked less often. */
@@ -42,6 +42,7 @@ export class HostRepair {
   #openPorts: readonly OpenPorts[] = [];
   #stoppedUnits: readonly string[] = [];
   #hadBridgeFilter = false;
+  #awaitsProxyRules = false;
   /** True at first, because an earlier process may have left rules. */
   #mayHavePortRules = true;
 
@@ -155,8 +156,10 @@ export class HostRepair {
   }
 
   async #podRules(placement: BasePlacement, signal: AbortSignal): Promise<void> {
-    if (await repairPodRules(this.#context, placement, signal))
-      this.#context.logger.info("restored the pods' forwarding and masquerading rules");
+    const { isRepaired, isProxyFlushed } = await repairPodRules(this.#context, placement, signal);
+    if (isRepaired) this.#context.logger.info("restored the pods' forwarding and masquerading rules");
+    this.#awaitsProxyRules =
+      isProxyFlushed || (this.#awaitsProxyRules && !(await restoreProxyRules(this.#context, signal)));
   }
 
   async #nodePorts(openPorts: readonly OpenPorts[], signal: AbortSignal): Promise<void> {

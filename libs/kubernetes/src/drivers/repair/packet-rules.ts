@@ -8,13 +8,22 @@ import { execute, lastError } from "../host/programs.ts";
 /** kube-proxy checks for this chain every 30 s, and writes all its rules when it is gone. Otherwise it does so hourly. */
 const CANARY = "KUBE-PROXY-CANARY";
 const CANARY_TABLES = ["mangle", "nat", "filter"];
+/** kube-proxy fills this chain in the last step of writing its rules. */
+const PROXY_CHAIN = "KUBE-POSTROUTING";
 
-/** Adds the pods' forwarding and masquerading rules where they are missing. Returns whether any was. */
+export interface PodRulesRepair {
+  /** Whether a rule was missing. */
+  readonly isRepaired: boolean;
+  /** Whether kube-proxy's rules were removed with it. */
+  readonly isProxyFlushed: boolean;
+}
+
+/** Adds the pods' forwarding and masquerading rules where they are missing. */
 export async function repairPodRules(
   context: Context,
   placement: BasePlacement,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<PodRulesRepair> {
   const listings = new Map<string, string>();
   let isRepaired = false;
   let isProxyFlushed = false;
@@ -29,11 +38,23 @@ export async function repairPodRules(
     isProxyFlushed ||= !listing.includes(`-j KUBE-${chain}`);
   }
   // `iptables -F` removes kube-proxy's rules but leaves its canary.
-  if (isProxyFlushed) {
-    for (const table of CANARY_TABLES)
-      await attempt(context, "iptables", ["-w", "-t", table, "-X", CANARY], signal);
-  }
-  return isRepaired;
+  if (isProxyFlushed) await removeCanary(context, signal);
+  return { isRepaired, isProxyFlushed };
+}
+
+/**
+ * Returns whether kube-proxy has written its rules after a flush. It makes one attempt, which fails if the network policy
+ * controller rewrites the filter table meanwhile, and then puts its canary back. Removing that starts another attempt.
+ */
+export async function restoreProxyRules(context: Context, signal: AbortSignal): Promise<boolean> {
+  if (parseRules(await list(context, "nat", PROXY_CHAIN, signal)).length > 0) return true;
+  if ((await list(context, "mangle", CANARY, signal)).includes(CANARY)) await removeCanary(context, signal);
+  return false;
+}
+
+async function removeCanary(context: Context, signal: AbortSignal): Promise<void> {
+  for (const table of CANARY_TABLES)
+    await attempt(context, "iptables", ["-w", "-t", table, "-X", CANARY], signal);
 }
 
 /** Makes exactly these ports reach node ports on all local addresses. Returns whether a rule changed. */
