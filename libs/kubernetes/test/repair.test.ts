@@ -194,6 +194,8 @@ describe("host repair with the real iptables, in a network namespace", function 
     const { node, repair } = await setUp(kubeadmDistribution, holder?.pid);
     const mangle = (...args: string[]) => node.inNamespace("iptables-nft", "-t", "mangle", ...args);
     await mangle("-N", "KUBE-PROXY-CANARY");
+    await node.inNamespace("iptables-nft", "-t", "nat", "-N", "KUBE-POSTROUTING");
+    await node.inNamespace("iptables-nft", "-t", "nat", "-A", "KUBE-POSTROUTING", "-j", "RETURN");
     await repair();
     expect((await mangle("-S")).stdout).to.include("CANARY");
     await node.inNamespace("iptables-nft", "-t", "nat", "-F");
