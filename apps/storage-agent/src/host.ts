@@ -65,8 +65,8 @@ export interface Probe {
     attributes: readonly string[],
     names?: readonly string[],
   ): Promise<readonly DirectoryEntry[]>;
-  /** Whether the trees hold anything but directories and files whose modification time is `ignoredMtime`, in Unix seconds. */
-  hasFiles(roots: readonly string[], ignoredMtime: number): Promise<boolean>;
+  /** Whether the trees hold anything but directories and copies of the skeleton's files whose modification time is `ignoredMtime`, in Unix seconds. */
+  hasFiles(roots: readonly string[], skeleton: string, ignoredMtime: number): Promise<boolean>;
   /** Fires when a mount at or below one of the paths changes. */
   mountsChanged(...paths: readonly string[]): Trigger;
 }

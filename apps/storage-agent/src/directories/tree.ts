@@ -65,10 +65,10 @@ export async function readEntries(
 }
 
 /** Whether there is anything but directories and unchanged skeleton files. Stops at the first file. */
-export function hasUserFiles({ root, probe, timeouts, signal }: TreeOptions): Promise<boolean> {
+export function hasUserFiles({ root, skeleton, probe, timeouts, signal }: TreeOptions): Promise<boolean> {
   const tops = ["shared", "volumes", "home"].map((name) => join(root, name));
   // What cannot be searched counts as files: a cluster without files may be dissolved in a merge.
-  return bounded("the search for files", () => probe.hasFiles(tops, SKELETON_TIME), {
+  return bounded("the search for files", () => probe.hasFiles(tops, skeleton, SKELETON_TIME), {
     timeouts,
     signal,
   }).catch(() => true);

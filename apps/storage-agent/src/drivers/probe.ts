@@ -54,8 +54,8 @@ export class ProbeProcess implements Probe, Disposable {
     return DirectoryEntries.parse(await this.#call("list_directory", path, attributes, names ?? null));
   }
 
-  async hasFiles(roots: readonly string[], ignoredMtime: number): Promise<boolean> {
-    return z.boolean().parse(await this.#call("has_files", roots, ignoredMtime, SEARCH_LIMIT_S));
+  async hasFiles(roots: readonly string[], skeleton: string, ignoredMtime: number): Promise<boolean> {
+    return z.boolean().parse(await this.#call("has_files", roots, skeleton, ignoredMtime, SEARCH_LIMIT_S));
   }
 
   mountsChanged(...paths: readonly string[]): Trigger {

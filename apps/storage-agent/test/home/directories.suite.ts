@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync, utimesSync } from "node:fs";
 import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
 import { DirectoriesStatus } from "@cluster-os/api";
@@ -107,6 +107,13 @@ describe("directories", () => {
       expect((await node.want({}))?.hasUserFiles).to.equal(true);
     });
   }
+
+  it("counts a user's file by its name, because a stat would evict a writer that is cut off", async () => {
+    write(at("home/ann/output"), "running\n");
+    const { mtime } = statSync(at("home/ann/.bashrc"));
+    utimesSync(at("home/ann/output"), mtime, mtime);
+    expect((await node.want({}))?.hasUserFiles).to.equal(true);
+  });
 
   it("deletes a volume only on request, and follows no link in it", async () => {
     await node.want({ volumes: [{ name: "pvc-1", quotaBytes: 4 * MIB }] });

@@ -21,7 +21,7 @@ describe("the probe", () => {
     for (let pass = 0; pass < 20; pass++) {
       await probe.stat(world.filesystem);
       await probe.list(world.base, ["trusted.missing"]);
-      await probe.hasFiles([world.filesystem], 0);
+      await probe.hasFiles([world.filesystem], "/etc/skel", 0);
     }
     expect(lastPid()).to.equal(before);
   });
