@@ -7,7 +7,7 @@ import type { LabNode } from "../../support/machines.ts";
 import { clusterNodes, isReady } from "../../support/nodes.ts";
 import { eventually, MINUTE_MS } from "../../support/scenario.ts";
 import { nodeStates } from "../../support/slurm.ts";
-import { hasSharedHome, isRedundant, storageStatus } from "../../support/storage.ts";
+import { hasSharedHome, isRedundant, queryCeph, storageStatus } from "../../support/storage.ts";
 
 /** What a scenario declares for a {@link StorageCluster}. */
 export const STORAGE_NODES = {
@@ -42,7 +42,7 @@ export class StorageCluster extends Cluster {
     await eventually("a healthy cluster", check, 6 * MINUTE_MS);
   }
 
-  /** Adds a machine if only three are on. */
+  /** Adds a machine if only three are on, and waits until it has its share of the data. */
   async growToFour(): Promise<void> {
     if (this.nodes.length >= 4) return;
     await this.lab.add(await this.three()[0].machine.run(["cat", "/etc/cluster-os/cluster-os.yaml"]));
@@ -50,9 +50,20 @@ export class StorageCluster extends Cluster {
     await patch("sharedfilesystem", "default", { spec: { replaceAfter: "30s" } });
     try {
       await this.becomeHealthy();
+      await eventually("data on four nodes", () => this.#expectBalanced(), 6 * MINUTE_MS);
     } finally {
       await patch("sharedfilesystem", "default", { spec: { replaceAfter: null } });
     }
+  }
+
+  /** The cluster is healthy before a new OSD has started, and until the data has moved, that node may always stop. */
+  async #expectBalanced(): Promise<void> {
+    type Groups = { pg_stats: { state: string; acting: number[] }[] };
+    const { pg_stats: groups } = await queryCeph<Groups>(this.nodes, "pg", "dump", "pgs_brief");
+    expect(new Set(groups.flatMap(({ acting }) => acting)).size, "OSDs with data").to.equal(
+      this.nodes.length,
+    );
+    for (const { state } of groups) expect(state).to.match(/^active\+clean(?!\+remapped)/);
   }
 
   async worker(): Promise<LabNode> {
