@@ -24,6 +24,7 @@ import {
 import { planArchitectures } from "./plan/architectures.ts";
 import { withServices, type PlannedConfig } from "./plan/config.ts";
 import { planConfinement, type ConfinementPlan } from "./plan/confinement.ts";
+import { planInactiveLimit } from "./plan/inactive-limit.ts";
 import { planSharing, planStorageCaches } from "./plan/sharing.ts";
 import { planSubmissionMode } from "./plan/submissions.ts";
 
@@ -60,8 +61,9 @@ export async function reconcileConfig(
   let planned: PlannedConfig;
   try {
     const rendered = renderConfig(SLURM_CLUSTER_NAME, written, known, leaseHolder(options), options.timeouts);
+    const limited = planInactiveLimit(rendered, present, cluster.status);
     const mode = planSubmissionMode(spec.controller, nodeInfos, leaseHolder(options));
-    const filtered = withSubmissions(rendered, mode, options.timeouts);
+    const filtered = withSubmissions(limited, mode, options.timeouts);
     planned = withServices(
       withArchitectures(filtered, spec, planArchitectures(known, nodeInfos)),
       observed,

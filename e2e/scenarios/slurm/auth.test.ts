@@ -12,6 +12,7 @@ import { describeLoad, startLoad } from "../../support/slurm-load.ts";
 import { SlurmUse } from "../../support/slurm-use.ts";
 import { describeSecrets } from "../../support/secrets/scan.ts";
 import { asUser, jobState, nodeStates, onMachine, slurmCluster, submit, USER } from "../../support/slurm.ts";
+import { describeAbandonedAllocation } from "./allocations.part.ts";
 
 const NODES = 3;
 const EXAMPLE = join(import.meta.dirname, "../../../docs/examples/slurmcluster.yaml");
@@ -134,6 +135,8 @@ describe("SLURM's messages signed by auth/slurm", function () {
   });
 
   describeSecrets([1, 2, 3]);
+
+  describeAbandonedAllocation(lab);
 
   it("the controller fails over, and the failed node gets a key that was rotated while it was off", async () => {
     const failed = await machineOf(lab, (await slurmCluster()).status?.activeController?.node ?? "");

@@ -7,6 +7,7 @@ export { planDrains, type DrainAction } from "./drains.ts";
 export type { DesiredDrain } from "./desired-drain.ts";
 export { CONFINEMENT_DRAIN, confinesJobs } from "./confinement.ts";
 export { slurmdVariables } from "./slurmd.ts";
+export { hasInactiveLimit, withInactiveLimit } from "./inactive-limit.ts";
 export { renderJwks } from "./jwks.ts";
 export { selectNodes, slurmNodeOf, type SlurmGpu, type SlurmNode } from "./nodes.ts";
 export {
