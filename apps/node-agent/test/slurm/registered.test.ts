@@ -59,7 +59,21 @@ describe("the rate of changes to node registrations", () => {
     const desired = desiredFor(NEW, 1);
     pace.done("n-00", desired, 0);
     expect(due(pace, desired, [idle("n-00")], 30)).to.deep.equal([]);
-    expect(due(pace, desiredFor({ ...NEW, cpus: 3 }, 1), [idle("n-00")], 30)).to.deep.equal(["n-00"]);
     expect(due(pace, desired, [idle("n-00")], 600)).to.deep.equal(["n-00"]);
+    expect(due(pace, desiredFor({ ...NEW, cpus: 3 }, 1), [idle("n-00")], 30)).to.deep.equal(["n-00"]);
+  });
+
+  it("does not pause for a node that SLURM rejected during a change that was undone", () => {
+    const pace = new RegistrationPace();
+    const desired = desiredFor(NEW, 1);
+    const rejected = {
+      ...idle("n-00", NEW),
+      states: ["IDLE", "DRAIN", "DYNAMIC_NORM"],
+      reason: "CoreSpec differ",
+      reasonBy: "slurm",
+    };
+    pace.done("n-00", desired, 0);
+    due(pace, desiredFor(OLD, 1), [rejected], 10);
+    expect(due(pace, desired, [rejected], 20)).to.deep.equal(["n-00"]);
   });
 });

@@ -13,14 +13,17 @@ type DesiredNodes = Readonly<Record<string, SlurmNodeSettings>>;
 
 /** Limits the rate of changes to node registrations, so that jobs always find nodes and no change repeats endlessly. */
 export class RegistrationPace {
-  /** The settings for which each node was last updated or deleted, and when. */
-  readonly #acted = new Map<string, { readonly desired: string; readonly at: Instant }>();
+  /** When each node was last updated or deleted, and for which settings, unless others have been desired since. */
+  readonly #acted = new Map<string, { readonly desired?: string; readonly at: Instant }>();
 
   /** The actions of {@link planRegistered} that are due. */
   plan(desired: DesiredNodes, nodes: readonly RegisteredNode[], now: Instant): RegisteredPlan {
+    // SLURM may reject a node for the other settings, and does not undo that when the earlier ones return.
+    for (const [name, last] of this.#acted)
+      if (last.desired !== textOf(desired[name])) this.#acted.set(name, { at: last.at });
     const isLeft = ({ name }: RegisteredNode): boolean => {
       const last = this.#acted.get(name);
-      return last !== undefined && last.desired === textOf(desired[name]) && now - last.at < AGAIN_MS;
+      return last?.desired !== undefined && now - last.at < AGAIN_MS;
     };
     const plan = planRegistered(
       desired,

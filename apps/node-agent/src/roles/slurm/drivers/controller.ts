@@ -146,6 +146,8 @@ export async function manage(
   let nodes = await showNodes();
   const queue = parseJobs(await query("squeue", SQUEUE_QUERY.args));
   const registrations = await registered.reconcile(desired.config, nodes, signal);
+  // A deleted node notices that by a change of the counts. They would stay the same if another node had just returned.
+  const earlierCounts = registrations.isChanged ? summarise(nodes) : undefined;
   if (registrations.isChanged) nodes = await showNodes();
   const drains = drainsOf(desired.drains, registrations.drains);
   const slurmConf = desired.config.files["slurm.conf"] ?? "";
@@ -184,7 +186,7 @@ export async function manage(
     isIdle: !hasJobs && areNodesIdle && wereSaved && registrations.isSettled && actions.length === 0,
     jobs: counts,
     ...usage,
-    nodes: summarise(nodes),
+    nodes: earlierCounts ?? summarise(nodes),
     drains: drained.map(({ name, states, reason }) => ({
       node: name,
       drained: states.includes("IDLE") && !states.includes("COMPLETING"),
