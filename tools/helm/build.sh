@@ -8,8 +8,4 @@ command -v go >/dev/null || {
   exit 1
 }
 export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS=
-# helm checks a chart's Kubernetes version against that of its libraries. Only its own Makefile sets that, so it is set here.
-minor=$(sed -n 's|^\tk8s.io/client-go v0\.\([0-9]*\)\..*|\1|p' go.mod)
-kubernetes=helm.sh/helm/v3/pkg/chartutil.k8sVersion
-go build -mod=readonly -trimpath -buildvcs=false -gcflags=all=-dwarf=false -o "$out" \
-  -ldflags "-s -w -X ${kubernetes}Major=1 -X ${kubernetes}Minor=${minor:?is not in go.mod}" helm.sh/helm/v3/cmd/helm
+go build -mod=readonly -trimpath -buildvcs=false -gcflags=all=-dwarf=false -o "$out" -ldflags "-s -w" helm.sh/helm/v4/cmd/helm

@@ -1,6 +1,6 @@
 module cluster-os.dev/tools/kube
 
-go 1.26.0
+go 1.27.0
 
 godebug default=go1.25
 

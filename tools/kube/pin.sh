@@ -19,7 +19,8 @@ trap 'rm -rf "$draft"' EXIT
 upstream=$(cd "$draft" && go list -m -f '{{.GoMod}}' "k8s.io/kubernetes@$kubernetes")
 {
   echo "module cluster-os.dev/tools/kube"
-  grep -E '^(go|godebug) ' "$upstream"
+  grep '^go ' go.mod
+  grep '^godebug ' "$upstream"
   echo "require ("
   echo "k8s.io/kubernetes $kubernetes"
   printf 'go.etcd.io/etcd/%s/v3 %s\n' etcdutl "$etcd" server "$etcd"

@@ -1,6 +1,6 @@
 module cluster-os.dev/tools/wireguard-go
 
-go 1.24.0
+go 1.27.0
 
 tool golang.zx2c4.com/wireguard
 
@@ -9,5 +9,5 @@ require (
 	golang.org/x/net v0.39.0 // indirect
 	golang.org/x/sys v0.32.0 // indirect
 	golang.zx2c4.com/wintun v0.0.0-20230126152724-0fa3db229ce2 // indirect
-	golang.zx2c4.com/wireguard v0.0.0-20260522210424-ecfc5a8d5446 // indirect
+	golang.zx2c4.com/wireguard v0.0.0-20261024220952-b3bc704ef0ee // indirect
 )

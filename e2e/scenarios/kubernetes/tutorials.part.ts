@@ -86,6 +86,14 @@ export function tutorials(cluster: KubernetesCluster): void {
     }
   });
 
+  it("the rules of NetworkPolicies make no exception for pings", async () => {
+    await ns.untilEnforcementIs("True");
+    await eventually("the shared rules exist", async () => {
+      for (const rules of await cluster.onAll("iptables", "--list-rules", "KUBE-NWPLCY-COMMON"))
+        expect(rules).to.include("ESTABLISHED").and.not.include("icmp");
+    });
+  });
+
   it("a NetworkPolicy's egress rules do not widen its ingress rules", async () => {
     const labels = { app: "pair" };
     const [target] = await Promise.all([ns.startPod("left", 1, labels), ns.startPod("right", 2, labels)]);

@@ -11,10 +11,11 @@ import (
 	"github.com/cloudnativelabs/kube-router/v2/pkg/controllers/netpol"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/healthcheck"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/options"
+	"github.com/cloudnativelabs/kube-router/v2/pkg/svcip"
+	core "k8s.io/api/core/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/tools/cache"
 )
 
 // repairPeriod is how soon rules return after another program deleted them. Changes in the API apply at once.
@@ -37,15 +38,6 @@ func enforce(ctx context.Context, client kubernetes.Interface) (stop func(), err
 	controller, err := newController(ctx, client, factory)
 	if err != nil {
 		return nil, err
-	}
-	for informer, handler := range map[cache.SharedIndexInformer]cache.ResourceEventHandler{
-		factory.Core().V1().Pods().Informer():                  controller.PodEventHandler,
-		factory.Core().V1().Namespaces().Informer():            controller.NamespaceEventHandler,
-		factory.Networking().V1().NetworkPolicies().Informer(): controller.NetworkPolicyEventHandler,
-	} {
-		if _, err := informer.AddEventHandler(handler); err != nil {
-			return nil, err
-		}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	factory.Start(ctx.Done())
@@ -71,28 +63,28 @@ func removeRules(ctx context.Context, client kubernetes.Interface) error {
 	}
 	controller, err := newController(ctx, client, informers.NewSharedInformerFactory(client, 0))
 	if err == nil {
-		controller.Cleanup()
+		controller.(*netpol.NetworkPolicyControllerIptables).Cleanup()
 	}
 	return err
 }
 
 // newController returns the controller of the node that the environment variable NODE_NAME names.
-func newController(ctx context.Context, client kubernetes.Interface, factory informers.SharedInformerFactory) (*netpol.NetworkPolicyController, error) {
+func newController(ctx context.Context, client kubernetes.Interface, factory informers.SharedInformerFactory) (netpol.NetworkPolicyController, error) {
 	services, err := client.NetworkingV1().ServiceCIDRs().Get(ctx, "kubernetes", meta.GetOptions{})
 	if err != nil {
 		return nil, err
 	}
 	config := options.NewKubeRouterConfig()
 	config.EnableIPv4 = true
-	config.ClusterIPCIDRs = services.Spec.CIDRs
 	config.IPTablesSyncPeriod = repairPeriod()
 	iptables, ipsets, err := netpol.NewIPTablesHandlers(config)
 	if err != nil {
 		return nil, err
 	}
-	return netpol.NewNetworkPolicyController(client, config,
-		factory.Core().V1().Pods().Informer(),
-		splitInformer{factory.Networking().V1().NetworkPolicies().Informer()},
-		factory.Core().V1().Namespaces().Informer(),
-		&sync.Mutex{}, iptables, ipsets)
+	iptables[core.IPv4Protocol] = withoutICMP{iptables[core.IPv4Protocol]}
+	ranges, err := svcip.NewValidator(svcip.Config{ClusterIPCIDRs: services.Spec.CIDRs, EnableIPv4: true})
+	if err != nil {
+		return nil, err
+	}
+	return netpol.NewNetworkPolicyController(client, config, sources{factory}, &sync.Mutex{}, nil, iptables, ipsets, ranges, nil)
 }

@@ -15,7 +15,8 @@ type failureWatch struct{ hasFailed atomic.Bool }
 
 var failures failureWatch
 
-// follow exits the process if syncs keep failing, so that the node no longer counts as enforcing. A heartbeat starts each sync.
+// follow exits the process if syncs keep failing, so that the node no longer counts as enforcing. Each sync has a
+// heartbeat at its start and one at its end, before its error is logged.
 func (watch *failureWatch) follow(heartbeats <-chan *healthcheck.ControllerHeartbeat) {
 	count := 0
 	for range heartbeats {
@@ -24,11 +25,12 @@ func (watch *failureWatch) follow(heartbeats <-chan *healthcheck.ControllerHeart
 		} else if count++; count == maxFailures {
 			klog.Exit("The rules of NetworkPolicies could not be updated. See the errors above.")
 		}
+		<-heartbeats
 	}
 }
 
 func (watch *failureWatch) FilterF(format string, args []any) (string, []any) {
-	if strings.HasPrefix(format, "Aborting sync") {
+	if strings.HasPrefix(format, "full sync of network policies failed") {
 		watch.hasFailed.Store(true)
 	}
 	return format, args

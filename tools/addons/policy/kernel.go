@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
+
+	"github.com/cloudnativelabs/kube-router/v2/pkg/utils"
 )
 
 const testSets = `create CLUSTER-OS-TEST-NET hash:net
@@ -39,6 +42,17 @@ func checkKernel() error {
 		return fmt.Errorf("this node cannot enforce NetworkPolicies: %w. Use a kernel with br_netfilter, ip_set, xt_set, xt_physdev and xt_NFLOG", err)
 	}
 	return nil
+}
+
+// withoutICMP leaves out kube-router's rules that admit ICMP to and from every pod, with which an isolated pod could send data
+// in pings. ICMP errors about an allowed connection still pass as related traffic.
+type withoutICMP struct{ utils.IPTablesHandler }
+
+func (handler withoutICMP) AppendUnique(table, chain string, rule ...string) error {
+	if slices.Contains(rule, utils.ICMPv4Type) {
+		return nil
+	}
+	return handler.IPTablesHandler.AppendUnique(table, chain, rule...)
 }
 
 func feed(input, program string, args ...string) error {

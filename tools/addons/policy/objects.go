@@ -5,6 +5,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
+	"k8s.io/client-go/informers"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/net"
 )
@@ -20,6 +21,23 @@ func trim(object any) (any, error) {
 		pod.Status.Conditions, pod.Status.ContainerStatuses = nil, nil
 	}
 	return object, nil
+}
+
+// sources gives kube-router the objects that it watches.
+type sources struct {
+	factory informers.SharedInformerFactory
+}
+
+func (from sources) Pods() cache.SharedIndexInformer {
+	return from.factory.Core().V1().Pods().Informer()
+}
+
+func (from sources) Namespaces() cache.SharedIndexInformer {
+	return from.factory.Core().V1().Namespaces().Informer()
+}
+
+func (from sources) NetworkPolicies() cache.SharedIndexInformer {
+	return splitInformer{from.factory.Networking().V1().NetworkPolicies().Informer()}
 }
 
 // splitInformer lists each direction of a policy as a policy of its own. kube-router would put both into one chain, where
@@ -47,8 +65,7 @@ func (indexer splitIndexer) List() []any {
 				continue
 			}
 			part := *policy
-			// kube-router hashes the namespace and the name without a separator. The slash keeps "a"+"bc" from "ab"+"c".
-			part.Name = "/" + policy.Name + "/" + string(direction)
+			part.Name = policy.Name + "/" + string(direction)
 			part.Spec.PolicyTypes = []networking.PolicyType{direction}
 			parts = append(parts, &part)
 		}

@@ -3,4 +3,4 @@ module cluster-os.dev/tools/deps/go
 
 go 1.19
 
-require golang.org/toolchain v0.0.1-go1.26.8.linux-amd64
+require golang.org/toolchain v0.0.1-go1.27.5.linux-amd64

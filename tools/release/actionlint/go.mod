@@ -1,7 +1,7 @@
 // Pins the actionlint that workflow.test.ts builds.
 module cluster-os/actionlint
 
-go 1.25.0
+go 1.27.0
 
 tool github.com/rhysd/actionlint/cmd/actionlint
 

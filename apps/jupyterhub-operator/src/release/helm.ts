@@ -29,7 +29,10 @@ export class Helm {
   async upgrade(values: Values, digest: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
     const options = [
       "--install",
-      "--atomic",
+      "--rollback-on-failure",
+      // Helm 3 installed the releases of upgraded clusters. With these two, all clusters apply and wait in its way.
+      "--server-side=false",
+      "--wait=legacy",
       "--reset-values",
       "--values=-",
       `--timeout=${Math.ceil(timeoutMs / 1000)}s`,
