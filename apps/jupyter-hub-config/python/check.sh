@@ -9,14 +9,6 @@ cache=${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os/python-checks
 venv=$cache/$key
 
 install() {
-  if ! python3 -c 'import ensurepip' 2>/dev/null; then
-    if [ "$(id -u)" != 0 ]; then
-      echo "python3 cannot create a virtual environment. Run: sudo apt-get install python3-venv" >&2
-      exit 1
-    fi
-    apt-get update --quiet
-    DEBIAN_FRONTEND=noninteractive apt-get install --yes --quiet --no-install-recommends python3-venv
-  fi
   python3 -m venv --clear "$venv"
   "$venv/bin/pip" install --quiet --require-hashes --only-binary :all: --no-deps --requirement requirements-dev.txt
   # Servers run with python -I, which ignores PYTHONPATH.

@@ -148,7 +148,9 @@ class Provider(Mock):
 
     def respond(self, method, path, body, headers):
         if path == "/token":
-            id_token = self.id_claims and jwt.encode({"aud": "hub"} | self.id_claims, "key" * 12)
+            id_token = self.id_claims and jwt.encode(
+                {"aud": "hub"} | self.id_claims, jwt.Key.load("key" * 12, "HS256")
+            )
             return 200, {"access_token": "access", "token_type": "Bearer", "id_token": id_token}
         return 200, self.user_info
 
