@@ -10,15 +10,11 @@ cache=${CLUSTER_OS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cluster-os}/environmen
 libraries=$cache/$machine-$(cat requirements.txt libraries.sh | sha256sum | cut -c1-16)
 
 install() {
-  if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
-    echo "The environment builder needs Python 3.11 or newer with venv. Run: sudo apt-get install python3-venv"
-    exit 1
-  fi
   local draft=$cache/draft
   python3 -m venv --clear "$draft"
   # Wheels for the stable ABI work with every later Python.
   "$draft/bin/pip" install --quiet --disable-pip-version-check --require-hashes --only-binary :all: --no-deps --no-compile \
-    --python-version 3.11 --abi abi3 --platform "manylinux2014_$machine" --platform "manylinux_2_28_$machine" \
+    --python-version 3.12 --abi abi3 --platform "manylinux2014_$machine" --platform "manylinux_2_28_$machine" \
     --target "$draft/libraries" --requirement requirements.txt
   # The scripts contain the draft's path, and RECORD has their hashes.
   rm -r "${draft:?}"/libraries/{bin,*.dist-info/RECORD}

@@ -87,7 +87,7 @@ class Sandbox:
                 raise BuildError(reason, f"{message}\n{name} contains a NUL character, which is not allowed.")
         # Variables such as LD_PRELOAD must not apply to bwrap itself, and values stay out of arguments.
         options = "".join(f"--setenv\0{name}\0{value}\0" for name, value in environment.items())
-        with open(os.memfd_create("options"), "w+b") as file, tempfile.TemporaryFile(dir=self.tmp) as log:
+        with tempfile.TemporaryFile(dir=self.tmp) as file, tempfile.TemporaryFile(dir=self.tmp) as log:
             file.write(options.encode())
             file.seek(0)
             command = [
