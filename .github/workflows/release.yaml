@@ -27,7 +27,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
 
-      - run: .ci/start-container 13
+      - run: .ci/start-container
 
       - name: Check the disk space and the signing key
         env:

@@ -9,10 +9,6 @@ on:
         description: Names the job and the artifact with its logs.
         type: string
         required: true
-      debian:
-        description: The version of Debian.
-        type: number
-        default: 12
       command:
         description: A shell command, which runs as root in the checkout.
         type: string
@@ -33,9 +29,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
 
-      - run: .ci/start-container "$DEBIAN"
-        env:
-          DEBIAN: ${{ inputs.debian }}
+      - run: .ci/start-container
 
       - name: Run ${{ inputs.command }}
         # Leaves time to upload the logs.

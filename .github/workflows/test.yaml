@@ -1,4 +1,4 @@
-# Runs `make test` for each change, on both supported versions of Debian.
+# Runs `make test` for each change.
 name: Test
 
 on:
@@ -16,12 +16,7 @@ concurrency:
 
 jobs:
   test:
-    strategy:
-      fail-fast: false
-      matrix:
-        debian: [12, 13]
     uses: ./.github/workflows/run.yaml
     with:
-      name: debian-${{ matrix.debian }}
-      debian: ${{ matrix.debian }}
+      name: test
       command: .ci/run

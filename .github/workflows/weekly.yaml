@@ -48,5 +48,7 @@ jobs:
     with:
       name: ubuntu
       # Debian 13 has no Packer.
-      debian: 12
-      command: make install-prereqs packer-packages packer-build TEMPLATE=ubuntu KUBERNETES=k3s ACCELERATOR=kvm
+      command: >-
+        echo deb http://deb.debian.org/debian bookworm main >/etc/apt/sources.list.d/bookworm.list &&
+        apt-get update && apt-get install --yes --no-install-recommends packer &&
+        make install-prereqs packer-packages packer-build TEMPLATE=ubuntu KUBERNETES=k3s ACCELERATOR=kvm

@@ -20,7 +20,7 @@ describe("the table of architectures", function () {
   };
 
   for (const [name, expected] of [
-    ["", "amd64,x86_64-linux-gnu,x86_64,x64,amd64,x86_64-linux-gnu-gcc,"],
+    ["", "amd64,x86_64-linux-gnu,x86_64,x64,amd64,gcc,"],
     ["arm64", "arm64,aarch64-linux-gnu,aarch64,arm64,arm64,aarch64-linux-gnu-gcc,-arm64"],
   ] as const) {
     it(`gives shell scripts and TypeScript the same names for "${name}"`, async () => {

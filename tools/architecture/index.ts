@@ -16,6 +16,8 @@ export interface Architecture {
   readonly loader: string;
   readonly cc: string;
   readonly cxx: string;
+  /** The flag that selects C23. */
+  readonly cStandard: string;
   readonly strip: string;
   /** "-arm64", or empty for the default. It keeps the names of caches and files apart. */
   readonly suffix: string;
@@ -24,11 +26,14 @@ export interface Architecture {
 function parseRow(row: string, index: number): Architecture {
   const [debian = "", triplet = "", uname = "", node = "", go = "", machine = "", loader = ""] =
     row.split(/ +/);
+  const prefix = index === 0 ? "" : `${triplet}-`;
   return {
     ...{ debian, triplet, uname, node, go, loader },
     elfMachine: Number(machine),
-    cc: `${triplet}-gcc`,
-    cxx: `${triplet}-g++`,
+    cc: `${prefix}gcc`,
+    cxx: `${prefix}g++`,
+    // Debian 12's cross compiler is GCC 12, which has only the draft's name and some of its features.
+    cStandard: index === 0 ? "-std=c23" : "-std=c2x",
     strip: `${triplet}-strip`,
     suffix: index === 0 ? "" : `-${debian}`,
   };

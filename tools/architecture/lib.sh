@@ -16,8 +16,7 @@ select_architecture() {
     if [[ $arch == "#"* ]]; then continue; fi
     known+=("$arch")
     if [ "$arch" = "${CLUSTER_OS_ARCH:-${known[0]}}" ]; then
-      arch_cc=$arch_triplet-gcc
-      if [ "$arch" = "${known[0]}" ]; then arch_suffix=; else arch_suffix=-$arch; fi
+      if [ "$arch" = "${known[0]}" ]; then arch_cc=gcc arch_suffix=''; else arch_cc=$arch_triplet-gcc arch_suffix=-$arch; fi
       return
     fi
   done <"$architecture_directory/table"

@@ -4,7 +4,7 @@ import { execa } from "execa";
 import { TARGET } from "../architecture/index.ts";
 import { REPOSITORY } from "./args.ts";
 
-export const C_FLAGS: readonly string[] = ["-std=c11", "-O2", "-Wall", "-Wextra", "-Werror", "-s"];
+export const C_FLAGS: readonly string[] = [TARGET.cStandard, "-O2", "-Wall", "-Wextra", "-Werror", "-s"];
 
 export async function compileReservePorts(file: string): Promise<void> {
   await mkdir(dirname(file), { recursive: true });

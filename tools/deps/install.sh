@@ -6,9 +6,9 @@ set -euo pipefail
 
 packages=(
   ca-certificates git                                    # downloads; the repository tests
-  make gcc libc6-dev                                     # the pause container
-  g++ python3                                            # node-gyp: the native part of libs/node-wireguard
-  python3-venv                                           # the Python checks and the environment builder's libraries
+  make gcc g++ libc6-dev                                 # the linker and headers; the compiler of the guests' kernel
+  libatomic1                                             # Node.js
+  python3 python3-venv                                   # tests that run the nodes' scripts with Debian's Python
   bubblewrap bzip2                                       # the environment builder and its tests
   mmdebstrap zstd dpkg-dev                               # the lab's Debian tree, our packages
   debian-archive-keyring                                 # verifying that tree's packages

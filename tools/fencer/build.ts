@@ -15,7 +15,8 @@ import { cachedBuild, keyOfFiles } from "../deb/cache.ts";
 const SOURCE = join(REPOSITORY, "libs/fencer/native");
 const NAME = "fencer";
 const FLAGS = [
-  ..."-std=c17 -D_GNU_SOURCE -O2 -D_FORTIFY_SOURCE=2 -fPIE -pie -fstack-protector-strong -fvisibility=hidden".split(
+  TARGET.cStandard,
+  ..."-D_GNU_SOURCE -O2 -D_FORTIFY_SOURCE=2 -fPIE -pie -fstack-protector-strong -fvisibility=hidden".split(
     " ",
   ),
   ..."-Wall -Wextra -Werror -Wl,-z,relro,-z,now -Wl,--build-id=none -s".split(" "),

@@ -30,7 +30,7 @@ export async function nodeWireguard(): Promise<string> {
       await cp(join(SOURCE, name), join(work, name), { recursive: true });
     const options = ["--directory", work, "--nodedir", await nodePackage(), "--arch", TARGET.node];
     await execa(process.execPath, [nodeGyp, "rebuild", ...options, "--loglevel", "warn"], {
-      env: { CC: TARGET.cc, CXX: TARGET.cxx },
+      env: { CC: TARGET.cc, CXX: TARGET.cxx, CFLAGS: TARGET.cStandard },
     });
     const built = join(work, "build/Release", NAME);
     await execa(TARGET.strip, ["--strip-unneeded", "-o", join(draft, NAME), built]);

@@ -27,6 +27,16 @@ check_system() {
   esac
 }
 
+at_least() { [ -n "$2" ] && printf '%s\n' "$1" "$2" | sort --version-sort --check=quiet; }
+
+# Debian's are older, so "make deps" cannot install these.
+check_toolchain() {
+  local python remedy="install it, and put it first in PATH as"
+  python=$(<.python-version)
+  check "GCC 16 or later" "$remedy gcc and g++" at_least 16 "$(gcc -dumpversion 2>/dev/null)"
+  check "Python $python or later" "$remedy python3" at_least "Python $python" "$(python3 --version 2>/dev/null)"
+}
+
 # module NAME COMMAND...: COMMAND succeeds if the module is loaded or built in. Otherwise the lab must be able to load it.
 module() {
   if "${@:2}" >/dev/null 2>&1 || grep -qsE "/$1\.ko[.a-z]*(:|$)" "$host/lib/modules/$(uname -r)"/modules.{dep,builtin}; then

@@ -22,6 +22,7 @@ stop_if_missing() {
 check_system
 stop_if_missing
 
+check_toolchain
 if has_target 'cluster|test[^ ]*|image|usb'; then check "root" 'use sudo or "su -"' test "$(id -u)" = 0; fi
 if has_target 'cluster|test[^ ]*'; then check_kernel; fi
 if has_target 'image|usb'; then note_image_space; fi

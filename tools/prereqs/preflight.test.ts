@@ -70,6 +70,8 @@ describe("make's check of the host", function () {
   }
 
   const faults: readonly (readonly [string, () => void, RegExp])[] = [
+    ["GCC 14", () => host.script("bin/gcc", "echo 14"), /GCC 16 or later.*first in PATH/],
+    ["Python 3.9", () => host.script("bin/python3", "echo Python 3.9.2"), /Python 3.15 or later.*PATH/],
     ["Fedora", () => system("fedora", "42"), /fedora 42.*use Debian 12 or 13/],
     ["Debian 11", () => system("debian", "11"), /debian 11.*use Debian 12 or 13/],
     ["an unknown system", () => host.remove("etc/os-release"), /unknown system.*use Debian/],

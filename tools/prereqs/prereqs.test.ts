@@ -39,13 +39,15 @@ describe("prerequisites", () => {
   beforeEach(async () => {
     checkout = mkdtempSync(join(tmpdir(), "cluster-os-prereqs-"));
     chmodSync(checkout, 0o755);
-    for (const path of ["tools/prereqs", "tools/deps", "tools/architecture"]) {
+    for (const path of [".python-version", "tools/prereqs", "tools/deps", "tools/architecture"]) {
       cpSync(join(REPOSITORY, path), join(checkout, path), { recursive: true });
     }
     write("tools/kube/go.mod", "module kube\n\ngo 1.25.0\n");
     for (const path of ["package-lock.json", "node_modules/.package-lock.json", "node_modules/.bin/node"])
       write(path, "");
     write("host/bin/go", "");
+    write("host/bin/gcc", "#!/bin/sh\necho 16\n");
+    write("host/bin/python3", "#!/bin/sh\necho Python 3.15.0\n");
     write("host/VERSION", "go1.26.8\n");
     await installAllBut();
   });

@@ -9,7 +9,6 @@ PATH="$PWD/node_modules/.bin:$PATH"
 INSTALL="run as root: make install-prereqs"
 
 programs() { for program in "$@"; do check "$program" "$INSTALL" command -v "$program"; done; }
-at_least() { [ -n "$2" ] && printf '%s\n' "$1" "$2" | sort --version-sort --check=quiet; }
 needs_root() { if [ "$(id -u)" != 0 ]; then note "$1 must be run as root"; fi; }
 
 debian_packages() {
@@ -31,6 +30,7 @@ go_version() {
 verify_build() {
   echo "Building and testing (make node, make test)"
   check_system
+  check_toolchain
   debian_packages
   check "the workspace's npm packages and Node" "$INSTALL" \
     test -x node_modules/.bin/node -a -f node_modules/.package-lock.json -a ! package-lock.json -nt node_modules/.package-lock.json

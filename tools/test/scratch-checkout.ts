@@ -14,10 +14,12 @@ export class ScratchCheckout {
   readonly path: string = mkdtempSync(join(tmpdir(), "cluster-os-checkout-"));
 
   constructor() {
-    for (const path of ["Makefile", "tools/prereqs", "tools/deps", "tools/architecture"])
+    for (const path of ["Makefile", ".python-version", "tools/prereqs", "tools/deps", "tools/architecture"])
       cpSync(join(REPOSITORY, path), join(this.path, path), { recursive: true });
     this.write("dpkg/status");
     this.script("bin/id", "echo 0");
+    this.script("bin/gcc", "echo 16");
+    this.script("bin/python3", "echo Python 3.15.0");
     this.script("bin/apt-get", 'echo "apt-get $*"; [ "$1" = update ]');
   }
 

@@ -7,6 +7,8 @@ cd "$1"
 
 # The project's Makefile passes on its own ARCH.
 unset MAKEFLAGS
+# Debian's kernel source is tested with Debian's compiler.
+PATH=/usr/bin:$PATH
 export ARCH=um KBUILD_BUILD_USER=cluster-os KBUILD_BUILD_HOST=lab
 mapfile -t options < <(lines "$repository/infra/uml/kernel-options" | tr ' ' '\n')
 

@@ -29,7 +29,7 @@ try {
     "include/node",
   );
   const defines = ["-DNAPI_VERSION=9", "-D_GNU_SOURCE", "-DNODE_GYP_MODULE_NAME=netlink"];
-  const warnings = ["-std=c17", "-Wall", "-Wextra", "-Werror"];
+  const warnings = ["-std=c23", "-Wall", "-Wextra", "-Werror"];
   await execa("gcc", [
     "-g",
     "-O1",
