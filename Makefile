@@ -1,6 +1,6 @@
 # Each target runs one command. The logic belongs in the script that it calls.
 SHELL := /bin/bash
-# Node 24 and all tools come with the workspace (npm ci). After a plain "su", PATH lacks the sbin directories.
+# Node 26 and all tools come with the workspace (npm ci). After a plain "su", PATH lacks the sbin directories.
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH):/usr/sbin:/sbin
 
 NODES ?= 3

@@ -45,7 +45,7 @@ export async function bundleEntries(
     splitting: true,
     format: "esm",
     platform: "node",
-    target: "node24",
+    target: "node26",
     conditions: ["@cluster-os/source"],
     chunkNames: `${chunks}/[name]-[hash]`,
     // Stack traces in a cluster's logs are worth more than a megabyte.

@@ -1,5 +1,5 @@
 #!/bin/bash
-# workspace.sh: installs node_modules, which includes Node 24. If there is no npm, installs Debian's first (as root).
+# workspace.sh: installs node_modules, which includes Node 26. If there is no npm, installs Debian's first (as root).
 set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/lib.sh"
 

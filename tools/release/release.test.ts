@@ -1,7 +1,8 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, utimesSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import Ajv from "ajv";
+import { Ajv } from "ajv";
+import addFormats from "ajv-formats";
 import { expect } from "chai";
 import { execa } from "execa";
 import { writeBundle } from "./bundle.ts";
@@ -301,7 +302,8 @@ async function cycloneDxValidator() {
   });
   const { Dir } = JSON.parse(stdout) as { Dir: string };
   const schema = (name: string) => JSON.parse(readFileSync(join(Dir, "schema", name), "utf8")) as object;
-  const ajv = new Ajv({ extendRefs: true, unknownFormats: ["iri-reference", "idn-email"] });
+  const ajv = new Ajv({ strict: false, formats: { "iri-reference": true, "idn-email": true } });
+  addFormats.default(ajv);
   ajv.addSchema([schema("spdx.schema.json"), schema("jsf-0.82.schemax.json")]);
   const validate = ajv.compile(schema("bom-1.6.schema.json"));
   return (document: object) => (validate(document) === true ? null : validate.errors);

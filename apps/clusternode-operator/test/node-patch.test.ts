@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Node, Taint } from "@cluster-os/kube";
 import { APPLIED_ANNOTATION, desiredNode, planNodePatch, type DesiredNode } from "../src/plan/node-patch.ts";
 import { kubernetesNode, patched } from "./fixtures.ts";
@@ -151,8 +151,8 @@ const foreignNode = fc
   });
 
 describe("planNodePatch for any desired state", () => {
-  it("converges after one patch", () => {
-    fc.assert(
+  it("converges after one patch", async () => {
+    await fc.assert(
       fc.property(foreignNode, fc.array(anyDesired, { minLength: 1, maxLength: 5 }), (node, states) => {
         const last = states.at(-1) as DesiredNode;
         const result = after(node, ...states);
@@ -167,8 +167,8 @@ describe("planNodePatch for any desired state", () => {
     );
   });
 
-  it("never changes a label or taint that was never desired", () => {
-    fc.assert(
+  it("never changes a label or taint that was never desired", async () => {
+    await fc.assert(
       fc.property(foreignNode, fc.array(anyDesired, { maxLength: 5 }), (node, states) => {
         const result = after(node, ...states, NOTHING);
         const touchedLabels = new Set(states.flatMap(({ labels: some }) => Object.keys(some)));
@@ -188,8 +188,8 @@ describe("planNodePatch for any desired state", () => {
     );
   });
 
-  it("restores the original Node when the desired state is cleared, unless values conflicted", () => {
-    fc.assert(
+  it("restores the original Node when the desired state is cleared, unless values conflicted", async () => {
+    await fc.assert(
       fc.property(foreignNode, anyDesired, (node, desired) => {
         const labelsFit = Object.entries(desired.labels).every(
           ([label, text]) => (node.metadata.labels?.[label] ?? text) === text,

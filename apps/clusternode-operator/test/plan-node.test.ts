@@ -1,6 +1,6 @@
 import { CLUSTER_NODE_FINALIZER } from "@cluster-os/api";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Heartbeat } from "@cluster-os/reconcile";
 import type { NodeAction } from "../src/plan/actions.ts";
 import { planNode, type NodeObserved } from "../src/plan/plan-node.ts";
@@ -239,8 +239,8 @@ describe("planNode", () => {
       ),
   });
 
-  it("converges in one pass from any state", () => {
-    fc.assert(
+  it("converges in one pass from any state", async () => {
+    await fc.assert(
       fc.property(anyObserved, (observed) => {
         const result = after(observed, planNode(observed, NOW));
         expect(summary(planNode(result, "2026-03-01T13:00:00Z"))).to.deep.equal([]);
@@ -248,8 +248,8 @@ describe("planNode", () => {
     );
   });
 
-  it("in any state, writes only its own conditions and removes the finalizer only after the cleanup", () => {
-    fc.assert(
+  it("in any state, writes only its own conditions and removes the finalizer only after the cleanup", async () => {
+    await fc.assert(
       fc.property(anyObserved, (observed) => {
         const actions = planNode(observed, NOW);
         for (const action of actions) {

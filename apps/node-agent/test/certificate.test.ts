@@ -6,7 +6,7 @@ import { agentUser, AGENTS_GROUP } from "@cluster-os/api";
 import { seededRng } from "@cluster-os/std";
 import { requestCertificate } from "@cluster-os/std/drivers";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { checkCertificate } from "../src/access.ts";
 import { renewalDelayMs } from "../src/certificate/renewal.ts";
 
@@ -51,8 +51,8 @@ describe("certificate", () => {
 describe("renewal", () => {
   const validity = fc.record({ receivedAt: fc.nat(2 ** 40), lifeMs: fc.nat(3_600_000) });
 
-  it("is due after half of the validity, and at least a third of it before the expiry", () => {
-    fc.assert(
+  it("is due after half of the validity, and at least a third of it before the expiry", async () => {
+    await fc.assert(
       fc.property(validity, fc.nat(), ({ receivedAt, lifeMs }, seed) => {
         const delayMs = renewalDelayMs({ receivedAt, expiresAt: receivedAt + lifeMs }, seededRng(seed));
         expect(delayMs)

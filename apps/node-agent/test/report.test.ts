@@ -1,7 +1,7 @@
 import type { ClusterNodeStatus, Condition } from "@cluster-os/api";
 import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { kubernetesCondition, meshCondition, slurmCondition } from "../src/report/conditions.ts";
 import { changedFields, isReported } from "../src/report/difference.ts";
 import { meshReach, meshReport } from "../src/report/mesh.ts";
@@ -260,7 +260,7 @@ describe("status", () => {
     expect(status.versions).to.deep.equal({ clusterOs: "0.1.0", ...VERSIONS });
   });
 
-  it("is stable over time and under any order of the stored lists", () => {
+  it("is stable over time and under any order of the stored lists", async () => {
     const arbitrary = fc.record({
       peers: fc.uniqueArray(
         fc.record({ name: fc.stringMatching(/^n-[a-z]{3}$/), ago: fc.nat(400_000), isAlive: fc.boolean() }),
@@ -273,7 +273,7 @@ describe("status", () => {
       generation: fc.integer({ min: 1, max: 5 }),
       laterMs: fc.nat(1000),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, ({ peers, roles, isHealthy, generation, laterMs }) => {
         const mesh = {
           interface: "cos0",

@@ -1,6 +1,6 @@
 import type { SlurmLease } from "@cluster-os/api";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { planController, type ControllerObserved } from "../src/plan/controller.ts";
 import { replicaStatus, lease, nodeInfo, NOW, POLICY } from "./fixtures.ts";
 
@@ -209,10 +209,10 @@ describe("planController", () => {
     isReleaseWanted: fc.boolean(),
   });
 
-  it("converges on a healthy preferred node, one change at a time", () => {
+  it("converges on a healthy preferred node, one change at a time", async () => {
     const names = ["n-a", "n-b", "n-c", "n-d", "n-e"];
     const preferences = fc.shuffledSubarray(names, { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(preferences, fc.constantFrom(1, 3, 5), (preference, count) => {
         const policy = { ...POLICY, preference, replicas: count };
         let present = lease({ replicas: names.slice(0, count), holder: "n-a" });
@@ -242,8 +242,8 @@ describe("planController", () => {
     );
   });
 
-  it("never changes the holder within an epoch, and starts no epoch while the holder renews", () => {
-    fc.assert(
+  it("never changes the holder within an epoch, and starts no epoch while the holder renews", async () => {
+    await fc.assert(
       fc.property(anyNodes, anyLease, fc.boolean(), (nodeInfos, present, isExpired) => {
         const action = planController({
           policy: POLICY,
@@ -262,8 +262,8 @@ describe("planController", () => {
     );
   });
 
-  it("converges: its own writes leave nothing more to write", () => {
-    fc.assert(
+  it("converges: its own writes leave nothing more to write", async () => {
+    await fc.assert(
       fc.property(anyNodes, anyLease, fc.boolean(), (nodeInfos, present, isExpired) => {
         const observed = {
           policy: POLICY,

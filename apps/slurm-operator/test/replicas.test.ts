@@ -1,6 +1,6 @@
 import type { SlurmLease } from "@cluster-os/api";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { planController, type ControllerObserved } from "../src/plan/controller.ts";
 import { replicaStatusIn, lease, nodeInfo, NOW, POLICY } from "./fixtures.ts";
 
@@ -39,9 +39,9 @@ describe("the replica set of the controller's state", () => {
     expect(plan({ policy: { ...POLICY, candidates: ["n-z"] } })).to.equal(undefined);
   });
 
-  it("moves to any other candidates, and only its members are nominated", () => {
+  it("moves to any other candidates, and only its members are nominated", async () => {
     const names = [...SET, "n-d", "n-e", "n-f"];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.subarray(names, { minLength: 1 }), fc.boolean(), (candidates, isByLabels) => {
         const policy = isByLabels ? POLICY : { ...POLICY, candidates };
         let present = lease();

@@ -1,6 +1,6 @@
 import type { SlurmClusterSpec } from "@cluster-os/api";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { planToken, type TokenObserved, type TokenPlan } from "../src/plan/token.ts";
 import { NOW } from "./fixtures.ts";
 
@@ -205,7 +205,7 @@ describe("planToken", () => {
       expect(readyOf(plan)?.message).to.match(message);
     });
 
-  it("issues tokens only to declared regular users, and for at most a day", () => {
+  it("issues tokens only to declared regular users, and for at most a day", async () => {
     const user = fc.constantFrom("ada", "bob", "eve", "root", "slurm");
     const uid = fc.integer({ min: 0, max: 3000 });
     const observed = fc.record({
@@ -215,7 +215,7 @@ describe("planToken", () => {
       lifetime: fc.constantFrom("10m", "1h", "24h", "25h", "1s", "soon"),
       sinceMs: fc.integer({ min: -HOUR_MS, max: 48 * HOUR_MS }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(observed, ({ name, users, enabled, lifetime, sinceMs }) => {
         const { claims } = planToken({
           ...REQUEST,

@@ -15,7 +15,7 @@ export async function bundleMesh(directory: string): Promise<void> {
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node24",
+    target: "node26",
     conditions: ["@cluster-os/source"],
     external: ["@cluster-os/tools/*"],
     banner: {

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describeFault, drawRounds, isTargeted, type Fault, type Round } from "../schedule.ts";
 
 function first(count: number, seed: number, machines: number): readonly Round[] {
@@ -19,8 +19,8 @@ describe("the fault schedule", () => {
   const seeds = fc.integer();
   const sizes = fc.integer({ min: 3, max: 9 });
 
-  it("can start with power cuts of one machine and of all", () => {
-    fc.assert(
+  it("can start with power cuts of one machine and of all", async () => {
+    await fc.assert(
       fc.property(seeds, sizes, (seed, machines) => {
         const rounds = drawRounds(seed, machines, { startsWithPowerCuts: true });
         for (const count of [1, machines])
@@ -32,8 +32,8 @@ describe("the fault schedule", () => {
     );
   });
 
-  it("is the same for the same seed, and differs for another", () => {
-    fc.assert(
+  it("is the same for the same seed, and differs for another", async () => {
+    await fc.assert(
       fc.property(seeds, sizes, (seed, machines) => {
         expect(first(20, seed, machines)).to.deep.equal(first(20, seed, machines));
       }),
@@ -41,8 +41,8 @@ describe("the fault schedule", () => {
     expect(first(20, 1, 5)).to.not.deep.equal(first(20, 2, 5));
   });
 
-  it("gives an existing machine at most one fault per round, apart from one partition of all machines into two sides", () => {
-    fc.assert(
+  it("gives an existing machine at most one fault per round, apart from one partition of all machines into two sides", async () => {
+    await fc.assert(
       fc.property(seeds, sizes, (seed, machines) => {
         for (const { faults } of first(50, seed, machines)) {
           for (const fault of faults) {

@@ -1,6 +1,6 @@
 import { nodeName } from "@cluster-os/identity";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   auditHash,
   auditSubject,
@@ -145,13 +145,13 @@ describe("the audit log", () => {
     });
   }
 
-  it("detects a change to any byte", () => {
+  it("detects a change to any byte", async () => {
     const change = fc.record({
       entry: fc.nat(log.length - 1),
       place: fc.nat(1_000),
       by: fc.integer({ min: 1, max: 255 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(change, ({ entry, place, by }) => {
         const bytes = log[entry]!;
         const at = place % bytes.length;

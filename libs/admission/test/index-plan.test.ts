@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { NodeId } from "@cluster-os/identity";
 import { planIndex, type IndexFacts, type IndexPlan } from "../src/index.ts";
 import { alice, bob, carol } from "./support.ts";
@@ -62,9 +62,12 @@ describe("planIndex", () => {
   for (const { name, plan, ...known } of ROWS)
     it(name, () => expect(planIndex(facts(known))).to.deep.equal(plan));
 
-  it("never allocates another node's index", () => {
-    const owners = fc.dictionary(fc.constantFrom("1", "2", "3", "4"), fc.constantFrom(a, b, c));
-    fc.assert(
+  it("never allocates another node's index", async () => {
+    const owners: fc.Arbitrary<Readonly<Record<number, NodeId>>> = fc.dictionary(
+      fc.constantFrom("1", "2", "3", "4"),
+      fc.constantFrom(a, b, c),
+    );
+    await fc.assert(
       fc.property(owners, owners, (taken, admitted) => {
         const plan = planIndex(facts({ taken, admitted }));
         if (plan.kind === "none-left") return;

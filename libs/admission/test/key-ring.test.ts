@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { generateSigningKey } from "@cluster-os/identity";
 import { seededRng, shuffled } from "@cluster-os/std";
 import {
@@ -79,7 +79,7 @@ describe("key ring", () => {
     expect(() => ringOf([])).to.throw(AdmissionError, "none of the ring keys");
   });
 
-  it("does not depend on the order of keys and records", () => {
+  it("does not depend on the order of keys and records", async () => {
     const rotations = [300, 301, 700].map((id) => key(id));
     const pieces = rotations.flatMap((one) => [
       { keys: [one] },
@@ -88,7 +88,7 @@ describe("key ring", () => {
     ]);
     const all = { keys: rotations, records: rotations.map((one) => record(one, "active")) };
     const expected = ringOf([GENESIS]).with(all);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         // A key that arrives before its record is ignored, so deliver everything twice, as members do.
         const order = shuffled(seededRng(seed), pieces);

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RecordError } from "@cluster-os/identity";
 import { Roster, signAdmission, signRevocation } from "../src/index.ts";
 import { alice, authority, bob, carol, genesisOf, testNode } from "./support.ts";
@@ -113,7 +113,7 @@ describe("roster", () => {
     expect(() => new Roster(genesis).learnRevocation(revocation)).to.throw(RecordError, "an unexpected key");
   });
 
-  it("does not depend on the order or repetition of records", () => {
+  it("does not depend on the order or repetition of records", async () => {
     const nodes = [carol, dave, testNode(5), testNode(6)];
     const statement = fc.oneof(
       fc.record({
@@ -138,7 +138,7 @@ describe("roster", () => {
         ? roster.learnAdmission(admit(subject, index, at))
         : roster.learnRevocation(revoke(subject, at, at === 0 ? [] : [KEY]));
     };
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc
           .array(statement, { maxLength: 8 })

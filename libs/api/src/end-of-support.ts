@@ -38,6 +38,7 @@ export const END_OF_SUPPORT: SupportTable = {
   },
   node: {
     "24": { ends: "2028-04-30" },
+    "26": { ends: "2029-04-30" },
   },
   debian: {
     "13": { codename: "trixie", ends: "2028-08-09", ltsEnds: "2030-06-30" },

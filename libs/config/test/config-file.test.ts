@@ -1,6 +1,6 @@
 import { ClusterConfigFile, ConfigFileError, parseConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const KEY = Buffer.alloc(32, 7).toString("base64");
 
@@ -169,7 +169,7 @@ describe("the config file", () => {
       .that.matches(/^\/somewhere\/x\.yaml cannot be used: .*expct.*label has an invalid value/);
   });
 
-  it("never quotes the join key, wherever it was put", () => {
+  it("never quotes the join key, wherever it was put", async () => {
     const places = [
       (key: string) => `joinKey: ${key}x`,
       (key: string) => `${key}: 1`,
@@ -186,7 +186,7 @@ describe("the config file", () => {
       (key: string) => `joinKey: !${key} a`,
     ];
     const bytes = fc.uint8Array({ minLength: 32, maxLength: 32 });
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, fc.constantFrom(...places), (key, place) => {
         const text = Buffer.from(key).toString("base64");
         expect(problemsOf(place(text)).join()).not.to.contain(text.slice(0, 12));
@@ -194,8 +194,8 @@ describe("the config file", () => {
     );
   });
 
-  it("either parses any text or throws a ConfigFileError", () => {
-    fc.assert(
+  it("either parses any text or throws a ConfigFileError", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(..."expct joinKey:3-[]{}\"'\n\t#&*!|>%@`") }), (text) => {
         problemsOf(text);
       }),

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ECDSA, ED25519, problemsOf, read, RSA } from "./support.ts";
 
 describe("wifi in the config file", () => {
@@ -39,9 +39,9 @@ describe("wifi in the config file", () => {
     it(`reads the SSID ${written}`, () => expect(read(file("secret123", written)).wifi?.ssid).to.equal(ssid));
   }
 
-  it("keeps any password in quotes, also in a file that needs repair", () => {
+  it("keeps any password in quotes, also in a file that needs repair", async () => {
     const passwords = fc.string({ unit: fc.constantFrom(..."a0 #:'\"\\-[{&!"), minLength: 8, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(passwords, fc.constantFrom("", " expect:3"), (password, more) => {
         for (const quoted of [JSON.stringify(password), `'${password.replaceAll("'", "''")}'`])
           expect(read(file(quoted) + more).wifi?.password).to.equal(password);

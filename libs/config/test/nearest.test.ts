@@ -1,6 +1,6 @@
 import { nearest } from "@cluster-os/config";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { editDistance } from "../src/nearest.ts";
 
 describe("nearest", () => {
@@ -15,9 +15,9 @@ describe("nearest", () => {
       expect(editDistance(left, right)).to.equal(distance));
   }
 
-  it("is a metric: zero only for equal words, symmetric, and obeying the triangle inequality", () => {
+  it("is a metric: zero only for equal words, symmetric, and obeying the triangle inequality", async () => {
     const word = fc.string({ maxLength: 8, unit: fc.constantFrom("a", "b", "c") });
-    fc.assert(
+    await fc.assert(
       fc.property(word, word, word, (a, b, c) => {
         expect(editDistance(a, b) === 0).to.equal(a === b);
         expect(editDistance(a, b)).to.equal(editDistance(b, a));

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nodeIdOf, nodeName, type NodeId } from "@cluster-os/identity";
 import {
   DEFAULT_AUTOPILOT_POLICY,
@@ -534,8 +534,8 @@ describe("planAutopilot", () => {
     });
   }
 
-  it("does not depend on the order of the observations", () => {
-    fc.assert(
+  it("does not depend on the order of the observations", async () => {
+    await fc.assert(
       fc.property(anyObserved(), fc.integer(), (observed, seed) => {
         const shuffled: AutopilotObserved = {
           ...observed,
@@ -548,8 +548,8 @@ describe("planAutopilot", () => {
     );
   });
 
-  it("changes one server at a time, requires a healthy majority, and keeps at least one server", () => {
-    fc.assert(
+  it("changes one server at a time, requires a healthy majority, and keeps at least one server", async () => {
+    await fc.assert(
       fc.property(anyObserved(), (observed) => {
         const { action } = planAutopilot(observed, NOW * 1000);
         const before = new Set(observed.servers);
@@ -565,8 +565,8 @@ describe("planAutopilot", () => {
     );
   });
 
-  it("never demotes a voter while another is unhealthy, and never loses the majority", () => {
-    fc.assert(
+  it("never demotes a voter while another is unhealthy, and never loses the majority", async () => {
+    await fc.assert(
       fc.property(anyObserved(), (observed) => {
         const { action } = planAutopilot(observed, NOW * 1000);
         const full = (observed.voters ?? []).filter(({ isLearner }) => !isLearner);
@@ -583,8 +583,8 @@ describe("planAutopilot", () => {
     );
   });
 
-  it("promotes only nodes that have been healthy for the stabilization period", () => {
-    fc.assert(
+  it("promotes only nodes that have been healthy for the stabilization period", async () => {
+    await fc.assert(
       fc.property(anyObserved(), (observed) => {
         const { action } = planAutopilot(observed, NOW * 1000);
         if (action.kind !== "promote" && action.kind !== "replace") return;
@@ -597,8 +597,8 @@ describe("planAutopilot", () => {
     );
   });
 
-  it("converges to the target number when all nodes are healthy", () => {
-    fc.assert(
+  it("converges to the target number when all nodes are healthy", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 5 }), (size, count) => {
         const nodes = Array.from({ length: size }, (_, at) => at + 1);
         let servers: readonly number[] = nodes.slice(0, count);

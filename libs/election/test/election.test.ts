@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nodeIdOf, type NodeId } from "@cluster-os/identity";
 import { electServers, voterCount, type ElectionMember } from "../src/index.ts";
 
@@ -152,8 +152,8 @@ describe("election", () => {
     }),
   );
 
-  it("does not depend on the order of members and servers", () => {
-    fc.assert(
+  it("does not depend on the order of members and servers", async () => {
+    await fc.assert(
       fc.property(view, fc.nat(), ({ members, current }, offset) => {
         const rotate = <T>(list: readonly T[]): T[] =>
           list.map((_, at) => list[(at + offset) % list.length] as T).reverse();
@@ -163,8 +163,8 @@ describe("election", () => {
     );
   });
 
-  it("keeps live servers unless there are too many", () => {
-    fc.assert(
+  it("keeps live servers unless there are too many", async () => {
+    await fc.assert(
       fc.property(view, ({ members, current }) => {
         const { servers, wanted } = electServers({ members, current });
         const live = current.filter((nodeId) =>
@@ -176,8 +176,8 @@ describe("election", () => {
     );
   });
 
-  it("is idempotent", () => {
-    fc.assert(
+  it("is idempotent", async () => {
+    await fc.assert(
       fc.property(view, ({ members, current }) => {
         const once = electServers({ members, current });
         expect(electServers({ members, current: once.servers }).changes).to.deep.equal([]);

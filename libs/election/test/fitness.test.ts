@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nodeIdOf } from "@cluster-os/identity";
 import { DEFAULT_AUTOPILOT_POLICY, planAutopilot, serverLimits, serversAfter } from "../src/index.ts";
 import type { AutopilotNode, ServerFacts } from "../src/index.ts";
@@ -131,7 +131,7 @@ describe("autopilot with unequal nodes", () => {
     expect(plan.reason).to.contain("has controlPlane: never, but every worker has");
   });
 
-  it("settles with any mix of hardware and zones, and keeps an opted-out server only if no node can replace it", () => {
+  it("settles with any mix of hardware and zones, and keeps an opted-out server only if no node can replace it", async () => {
     const node = fc.record(
       {
         limits: fc.subarray(
@@ -142,7 +142,7 @@ describe("autopilot with unequal nodes", () => {
       },
       { requiredKeys: ["limits"] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(node, { minLength: 1, maxLength: 9 }),
         fc.constantFrom(1, 3, 5),

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   planFirewall,
   renderReplacement,
@@ -278,9 +278,9 @@ describe("planFirewall", () => {
     clusterNetworks: fc.subarray(["10.86.0.0/16", "10.112.0.0/12", "192.168.0.0/16", "0.0.0.0/1"]),
   });
 
-  it("never blocks SSH, for any desired state and source", () => {
+  it("never blocks SSH, for any desired state and source", async () => {
     const address = fc.oneof(fc.ipV4(), fc.ipV6());
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyDesired,
         fc.constantFrom("eth0", "wlan0", "docker0", "eth9", "cos0"),
@@ -298,8 +298,8 @@ describe("planFirewall", () => {
     );
   });
 
-  it("accepts only the declared TCP ports from the LAN", () => {
-    fc.assert(
+  it("accepts only the declared TCP ports from the LAN", async () => {
+    await fc.assert(
       fc.property(anyDesired, port, (desired, destinationPort) => {
         const isDeclared =
           [desired.gossipPort, ...desired.sshPorts].includes(destinationPort) ||

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sshPorts, type SshFacts } from "../src/index.ts";
 
 const NOTHING: SshFacts = {
@@ -96,8 +96,8 @@ describe("sshPorts", () => {
     it(name, () => expect(sshPorts({ ...NOTHING, ...facts })).to.deep.equal(ports));
   }
 
-  it("returns at least one valid port for any input", () => {
-    fc.assert(
+  it("returns at least one valid port for any input", async () => {
+    await fc.assert(
       fc.property(fc.option(fc.string(), { nil: undefined }), fc.string(), (effective, text) => {
         const ports = sshPorts({ effective, configuration: text, sockets: text, waiting: text });
         expect(ports).to.not.be.empty;

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nodeIdOf, type NodeId } from "@cluster-os/identity";
 import { respondToRequest, Proposal, type BallotResponse, type Request } from "../src/paxos/ballot.ts";
 import type { AcceptorState } from "../src/paxos/ballot-message.ts";
@@ -86,8 +86,8 @@ describe("single-decree Paxos", () => {
   const COUNT = 5;
   const event = fc.record({ proposer: fc.nat(2), acceptor: fc.nat(COUNT - 1), isFresh: fc.boolean() });
 
-  it("decides at most one value despite lost, duplicated or late messages", () => {
-    fc.assert(
+  it("decides at most one value despite lost, duplicated or late messages", async () => {
+    await fc.assert(
       fc.property(fc.array(event, { minLength: 20, maxLength: 120 }), (events) => {
         const acceptors: AcceptorState[] = Array.from({ length: COUNT }, () => ({}));
         const proposals = new Map<number, Proposal>();

@@ -1,6 +1,6 @@
 import type { MergeDecision, ClusterReportPayload } from "@cluster-os/admission";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { mergeBlocker, compareClusterReports, planMerge, type MergeStep } from "../src/index.ts";
 
 const [A, B, C] = ["a", "b", "c"].map((digit) => digit.repeat(32)) as [string, string, string];
@@ -244,8 +244,8 @@ describe("clusters with stale reports of each other", () => {
     { minLength: 2, maxLength: 3 },
   );
 
-  it("never merge in a cycle or while in use, and all unneeded ones merge once reports are current", () => {
-    fc.assert(
+  it("never merge in a cycle or while in use, and all unneeded ones merge once reports are current", async () => {
+    await fc.assert(
       fc.property(reports, events, (initial, happened) => {
         const model = new Model(initial);
         const position = (number: number): number => number % initial.length;

@@ -1,7 +1,7 @@
 import { createRequire } from "node:module";
 import { seededRng, toHex } from "@cluster-os/std";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { proveAgreementKey } from "../src/agreement-prover.ts";
 import {
   agreementKeyFromPrivate,
@@ -39,10 +39,10 @@ describe("proof of possession of an agreement key", () => {
     expect(isAgreementKeyProven(key.publicKey, stolen, PURPOSE, other.nodeId)).to.equal(false);
   });
 
-  it("is invalid if any bit changes", () => {
+  it("is invalid if any bit changes", async () => {
     const { key, nodeId } = pair(3);
     const proof = proveAgreementKey(key, PURPOSE, nodeId);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 511 }), (bit) => {
         const changed = new Uint8Array(proof);
         changed[bit >> 3]! ^= 1 << (bit & 7);
@@ -90,9 +90,9 @@ describe("proof of possession of an agreement key", () => {
     }
   });
 
-  it("rejects arbitrary bytes", () => {
+  it("rejects arbitrary bytes", async () => {
     const { nodeId } = pair(5);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ maxLength: 80 }), (key, proof) => {
         expect(isAgreementKeyProven(key, proof, PURPOSE, nodeId)).to.equal(false);
       }),

@@ -1,6 +1,6 @@
 import * as noble from "@noble/ed25519";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { fromHex, seededRng, toHex } from "@cluster-os/std";
 import {
   generateAgreementKey,
@@ -51,15 +51,11 @@ describe("Ed25519", () => {
 
   it("agrees with @noble/ed25519 on keys and signatures", async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.uint8Array({ minLength: 32, maxLength: 32 }),
-        fc.uint8Array(),
-        async (seed, message) => {
-          const key = signingKeyFromSeed(seed);
-          expect(toHex(key.publicKey)).to.equal(toHex(await noble.getPublicKeyAsync(seed)));
-          expect(toHex(signBytes(key, message))).to.equal(toHex(await noble.signAsync(message, seed)));
-        },
-      ),
+      fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), fc.uint8Array(), async (seed, message) => {
+        const key = signingKeyFromSeed(seed);
+        expect(toHex(key.publicKey)).to.equal(toHex(await noble.getPublicKeyAsync(seed)));
+        expect(toHex(signBytes(key, message))).to.equal(toHex(await noble.signAsync(message, seed)));
+      }),
       { numRuns: 20 },
     );
   });
@@ -100,8 +96,8 @@ describe("sealed box", () => {
   const rng = seededRng(5);
   const [recipient, other] = [generateAgreementKey(rng), generateAgreementKey(rng)];
 
-  it("decrypts only for its recipient and purpose", () => {
-    fc.assert(
+  it("decrypts only for its recipient and purpose", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (plain) => {
         const sealed = sealTo(recipient.publicKey, plain, "test", rng);
         expect(openSealed(recipient, sealed, "test")).to.deep.equal(plain);

@@ -1,6 +1,6 @@
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { generateIdentity, isSafePublicKey, pairSecret, type Identity } from "../src/index.ts";
 
 const identities = Array.from({ length: 40 }, (_, at) => generateIdentity(seededRng(at + 1)));
@@ -49,8 +49,8 @@ describe("pairSecret", () => {
     });
   }
 
-  it("exists for every admissible key, and never throws", () => {
-    fc.assert(
+  it("exists for every admissible key, and never throws", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (publicKey) => {
         const secret = pairSecret(alice, publicKey);
         if (isSafePublicKey(publicKey)) expect(secret).to.have.length(32);

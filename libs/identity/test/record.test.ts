@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { seededRng } from "@cluster-os/std";
 import { z } from "zod";
 import { generateIdentity, openRecord, RecordError, signRecord, type RecordType } from "../src/index.ts";
@@ -33,16 +33,16 @@ describe("signed record", () => {
     expect(() => openRecord(Greeting, bytes, bob.publicKey)).to.throw(RecordError, "an unexpected key");
   });
 
-  it("throws a RecordError for any changed byte and for arbitrary data", () => {
+  it("throws a RecordError for any changed byte and for arbitrary data", async () => {
     const bytes = signRecord(Greeting, { text: "hello" }, alice);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const changed = Uint8Array.from(bytes);
         changed[at] = (changed[at] as number) ^ flip;
         expect(() => openRecord(Greeting, changed)).to.throw(RecordError);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (garbage) => {
         expect(() => openRecord(Greeting, garbage)).to.throw(RecordError);
       }),

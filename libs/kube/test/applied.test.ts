@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyIfNeeded, isApplied, KubeClient, RESOURCES, type AnyObject } from "../src/index.ts";
 import { FakeApiServer } from "./fake/index.ts";
 import { fieldsOf } from "./fake/fields.ts";
@@ -41,16 +41,16 @@ function live(applied: AnyObject): AnyObject {
 }
 
 describe("no-op detection", () => {
-  it("an identical object needs no write", () => {
-    fc.assert(
+  it("an identical object needs no write", async () => {
+    await fc.assert(
       fc.property(anyDesired, (desired) => {
         expect(isApplied(live(desired), desired, MANAGER)).to.equal(true);
       }),
     );
   });
 
-  it("a different object needs a write", () => {
-    fc.assert(
+  it("a different object needs a write", async () => {
+    await fc.assert(
       fc.property(anyDesired, anyDesired, (before, after) => {
         fc.pre(JSON.stringify(sorted(before)) !== JSON.stringify(sorted(after)));
         expect(isApplied(live(before), after, MANAGER)).to.equal(false);

@@ -1,12 +1,12 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LineSplitter } from "../src/client/lines.ts";
 
 describe("line splitter", () => {
-  it("returns the same lines for any chunk boundaries", () => {
+  it("returns the same lines for any chunk boundaries", async () => {
     const line = fc.string({ unit: "grapheme", maxLength: 40 }).map((text) => text.replaceAll("\n", " "));
     const cuts = fc.array(fc.nat(200), { maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line, { maxLength: 12 }), line, cuts, (lines, rest, offsets) => {
         const bytes = Buffer.from([...lines, rest].join("\n"), "utf8");
         const splitter = new LineSplitter();

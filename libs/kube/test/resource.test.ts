@@ -1,6 +1,6 @@
 import { ClusterNode } from "@cluster-os/api";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { keyOf, nameOf, pathOf, resourceOf, resourceOfDefinition, RESOURCES } from "../src/index.ts";
 
 const CLUSTER_NODE = resourceOfDefinition(ClusterNode);
@@ -47,8 +47,8 @@ describe("paths", () => {
     expect(() => pathOf(lease, { name: "a" })).to.throw(RangeError, "its namespace is missing");
   });
 
-  it("no name can escape its path segment", () => {
-    fc.assert(
+  it("no name can escape its path segment", async () => {
+    await fc.assert(
       fc.property(fc.string(), fc.string(), (namespace, name) => {
         let path: string;
         try {

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { canLowerOomScore, reachableNameservers } from "../src/host-facts.ts";
 import { evaluateCertificates, type CertificateState } from "../src/plan/certificates.ts";
 import {
@@ -127,8 +127,8 @@ describe("members of etcd", () => {
 });
 
 describe("the balancer's list", () => {
-  it("contains a server once, however often it is added, and removes it completely", () => {
-    fc.assert(
+  it("contains a server once, however often it is added, and removes it completely", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 5 })), (indexes) => {
         const list = indexes.map(server).reduce(withServer, []);
         expect(list.map(({ nodeName: name }) => name)).to.have.members([...new Set(indexes.map(nodeName))]);

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse, parseAllDocuments } from "yaml";
 import { Timeouts } from "@cluster-os/std";
 import { renderCniConfig } from "../src/render/cni.ts";
@@ -225,8 +225,8 @@ describe("the balancer", () => {
     );
   });
 
-  it("does not depend on the order of its servers", () => {
-    fc.assert(
+  it("does not depend on the order of its servers", async () => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray([1, 2, 3, 4, 5], { minLength: 5 }), (order) => {
         expect(renderBalancer(placement(1, order))).to.equal(renderBalancer(placement(1, [1, 2, 3, 4, 5])));
       }),
@@ -257,8 +257,8 @@ describe("/etc/hosts", () => {
   ];
   for (const { name, before, after } of cases) it(name, () => expect(withApiName(before)).to.equal(after));
 
-  it("does not change a second time", () => {
-    fc.assert(
+  it("does not change a second time", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom("a", ".", " ", "\n", "#", "\t", "1") }), (text) => {
         const once = withApiName(text);
         expect(withApiName(once)).to.equal(once);

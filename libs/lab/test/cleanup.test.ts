@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { planCleanup, type CleanupAction, type Leftovers } from "../src/cleanup.ts";
 
 const NOTHING: Leftovers = { processes: [], cgroups: [], namespaces: [], directories: [] };
@@ -37,10 +37,10 @@ describe("planCleanup", () => {
     it(name, () => expect(planCleanup({ ...NOTHING, ...found })).to.deep.equal(expected));
   }
 
-  it("removes everything, even if machines start between observations", () => {
+  it("removes everything, even if machines start between observations", async () => {
     const pids = fc.uniqueArray(fc.integer({ min: 2, max: 30 }));
     const paths = fc.uniqueArray(fc.constantFrom("/c/a", "/c/b", "/c/c"));
-    fc.assert(
+    await fc.assert(
       fc.property(
         pids,
         paths,

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   planFabric,
   type FabricAction,
@@ -95,8 +95,8 @@ describe("planFabric", () => {
     it(name, () => expect(planFabric(names, observed, desired).map(describeAction)).to.deep.equal(expected));
   }
 
-  it("converges to the desired state from any state", () => {
-    fc.assert(
+  it("converges to the desired state from any state", async () => {
+    await fc.assert(
       fc.property(states, desiredStates, (observed, desired) => {
         const fake = new FakeFabric(observed);
         for (const action of planFabric(names, observed, desired)) fake.apply(action);

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LabError } from "../src/lab-error.ts";
 import { hardwareAddress, isFabric, labNames } from "../src/names.ts";
 
@@ -40,8 +40,8 @@ describe("isFabric", () => {
 });
 
 describe("hardwareAddress", () => {
-  it("is a locally administered unicast address that is stable for each machine", () => {
-    fc.assert(
+  it("is a locally administered unicast address that is stable for each machine", async () => {
+    await fc.assert(
       fc.property(fc.string(), (name) => {
         const address = hardwareAddress(name);
         expect(address).to.match(/^02(:[0-9a-f]{2}){5}$/);

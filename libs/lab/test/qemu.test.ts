@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nicAddress, findPanic, quoteForShell, renderMetaData, renderUserData } from "../src/qemu.ts";
 import { hardwareAddress } from "../src/names.ts";
 import { qemuCommand, type Hardware } from "../src/qemu-hardware.ts";
@@ -102,9 +102,9 @@ describe("findPanic", () => {
 });
 
 describe("quoteForShell", () => {
-  it("makes a shell parse exactly these words", () => {
+  it("makes a shell parse exactly these words", async () => {
     const word = fc.string({ unit: "binary" }).map((text) => text.replaceAll("\0", ""));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { minLength: 1, maxLength: 4 }), (words) => {
         const command = quoteForShell(["printf", "%s\\0", ...words]);
         const { stdout } = spawnSync("/bin/sh", ["-c", command], { encoding: "utf8" });

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { deriveKey, nodeIdOf, sealWithKey, type NodeId } from "@cluster-os/identity";
 import { concatBytes, utf8 } from "@cluster-os/std";
 import type { MembershipEffect } from "../src/index.ts";
@@ -27,7 +27,7 @@ const idOf = (number: number): NodeId => identityNumber(number).nodeId;
 const sends = (effects: readonly MembershipEffect[]) => effects.filter((effect) => effect.kind === "send");
 
 describe("a node that receives untrusted input", () => {
-  it("survives garbage, and counts it", () => {
+  it("survives garbage, and counts it", async () => {
     const network = formedCluster(2, { seed: 1 });
     const real = forger(2)(1, { kind: "ping", sequence: 1 });
     const before = network.node(1).membership.members();
@@ -36,7 +36,7 @@ describe("a node that receives untrusted input", () => {
       fc.uint8Array({ maxLength: 300 }).map((tail) => new Uint8Array([...real.subarray(0, 60), ...tail])),
       fc.nat({ max: real.length }).map((length) => real.subarray(0, length - 1)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(garbage, fc.string(), (bytes, from) => {
         network.feed(1, { kind: "datagram", from, bytes });
       }),
@@ -48,7 +48,7 @@ describe("a node that receives untrusted input", () => {
     expect(network.node(1).membership.members()).to.deep.equal(before);
   });
 
-  it("survives garbage encrypted by a member", () => {
+  it("survives garbage encrypted by a member", async () => {
     const network = formedCluster(2, { seed: 2 });
     const options = {
       identity: identityNumber(2),
@@ -57,7 +57,7 @@ describe("a node that receives untrusted input", () => {
       bootCounter: 9,
     };
     const sealing = new Sealing(options);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.uint8Array({ maxLength: 50 }), (garbage, update) => {
         for (const plain of [garbage, encodeMessage({ body: { kind: "gossip" }, updates: [update] })]) {
           network.feed(1, { kind: "datagram", from: addressOf(2), bytes: sealing.seal(plain, idOf(1)) });

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   mergeAccusation,
   mergeStatement,
@@ -212,8 +212,8 @@ describe("merging in any order", () => {
     );
   }
 
-  it("gives the same result for statements", () => {
-    fc.assert(
+  it("gives the same result for statements", async () => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray(statements, { minLength: 1 }), fc.nat(), (received, offset) => {
         const other = [
           ...received.slice(offset % received.length),
@@ -224,9 +224,9 @@ describe("merging in any order", () => {
     );
   });
 
-  it("gives the same result with accusations once everything was received twice", () => {
+  it("gives the same result with accusations once everything was received twice", async () => {
     const all = [...statements.filter(({ kind }) => kind === "alive"), ...accusations];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(all, { minLength: 1 }), (received) => {
         const other = [...received].reverse();
         const first = mergeAll(undefined, [...received, ...received]);
@@ -236,8 +236,8 @@ describe("merging in any order", () => {
     );
   });
 
-  it("is monotonic", () => {
-    fc.assert(
+  it("is monotonic", async () => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray([...statements, ...accusations]), (received) => {
         let current: MemberState | undefined;
         for (const one of received) {

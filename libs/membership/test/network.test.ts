@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { createSocket } from "node:dgram";
 import { silentLogger } from "@cluster-os/std";
@@ -253,8 +253,8 @@ describe("addresses", () => {
     });
   }
 
-  it("round-trips", () => {
-    fc.assert(
+  it("round-trips", async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), fc.integer({ min: 1, max: 65_535 }), (host, port) => {
         fc.pre(!host.toLowerCase().startsWith("::ffff:"));
         expect(parseAddress(formatAddress({ host, port }))).to.deep.equal({ host, port });

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { seededRng } from "@cluster-os/std";
 import { resolveReportedAddress, compareAddresses, withoutZone } from "../src/address.ts";
 import { Awareness } from "../src/detector/awareness.ts";
@@ -52,8 +52,8 @@ describe("incarnations", () => {
 });
 
 describe("the order of probes", () => {
-  it("probes every member once before repeating any", () => {
-    fc.assert(
+  it("probes every member once before repeating any", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 9 }), (seed, count) => {
         const order = new ProbeOrder(seededRng(seed));
         const candidates = ids.slice(0, count);
@@ -201,7 +201,7 @@ describe("cluster records", () => {
     expect(store.all.get("k")?.bytes).to.deep.equal(record(3));
   });
 
-  it("converge on two nodes after one exchange", () => {
+  it("converge on two nodes after one exchange", async () => {
     const received = fc.array(
       fc.tuple(
         fc.constantFrom("a", "b", "c"),
@@ -209,7 +209,7 @@ describe("cluster records", () => {
         fc.integer({ min: 0, max: 2 }),
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(received, received, (toFirst, toSecond) => {
         const [first, second] = [new RecordStore(verify), new RecordStore(verify)];
         for (const [key, version, variant] of toFirst) first.learn(key, record(version, variant));

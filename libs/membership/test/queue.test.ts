@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BroadcastQueue, retransmitLimit } from "../src/gossip/broadcast-queue.ts";
 import { decodeMessage, encodeMessage, type Body } from "../src/wire/message.ts";
 import { UPDATE_OVERHEAD_BYTES, roomForUpdates, splitUpdates } from "../src/wire/packing.ts";
@@ -109,9 +109,9 @@ describe("packing", () => {
     expect(roomForUpdates({ kind: "user", topic: "t", body: bytes(2_000, 1) }, 1_200)).to.equal(0);
   });
 
-  it("splits in order and without loss, within the size limit where possible", () => {
+  it("splits in order and without loss, within the size limit where possible", async () => {
     const sizes = fc.array(fc.integer({ min: 0, max: 300 }), { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.integer({ min: 50, max: 500 }), (lengths, room) => {
         const updates = lengths.map((length, index) => bytes(length, index));
         const parts = splitUpdates(updates, room);

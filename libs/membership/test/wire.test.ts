@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeCbor, RecordError } from "@cluster-os/identity";
 import { toHex } from "@cluster-os/std";
 import { decodeMessage, encodeMessage, type Body, type Message } from "../src/wire/message.ts";
@@ -72,8 +72,8 @@ const bodyOfAnyKind: fc.Arbitrary<Body> = fc.oneof(
 );
 
 describe("the wire format", () => {
-  it("round-trips every message", () => {
-    fc.assert(
+  it("round-trips every message", async () => {
+    await fc.assert(
       fc.property(bodyOfAnyKind, fc.array(byteStrings, { maxLength: 5 }), (body, updates) => {
         const message: Message = { body, updates };
         expect(decodeMessage(encodeMessage(message))).to.deep.equal(message);
@@ -81,16 +81,16 @@ describe("the wire format", () => {
     );
   });
 
-  it("round-trips every update", () => {
-    fc.assert(
+  it("round-trips every update", async () => {
+    await fc.assert(
       fc.property(updateOfAnyKind, (update) => {
         expect(decodeUpdate(encodeUpdate(update))).to.deep.equal(update);
       }),
     );
   });
 
-  it("rejects garbage without throwing", () => {
-    fc.assert(
+  it("rejects garbage without throwing", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (garbage) => {
         decodeMessage(garbage);
         decodeUpdate(garbage);
@@ -217,9 +217,9 @@ describe("encryption", () => {
     alice.setRingKeys([RING_KEY]);
   });
 
-  it("detects any changed bit", () => {
+  it("detects any changed bit", async () => {
     const sealed = alice.seal(plain, undefined);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: sealed.length - 1 }), fc.integer({ min: 0, max: 7 }), (at, bit) => {
         const changed = Uint8Array.from(sealed, (byte, index) => (index === at ? byte ^ (1 << bit) : byte));
         expect(bob.open(changed)).to.have.property("why");
@@ -229,11 +229,11 @@ describe("encryption", () => {
 });
 
 describe("the replay window", () => {
-  it("matches a reference implementation within its range", () => {
+  it("matches a reference implementation within its range", async () => {
     const events = fc.array(fc.tuple(fc.integer({ min: 1, max: 3 }), fc.integer({ min: 0, max: 3_000 })), {
       maxLength: 200,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(events, (received) => {
         const window = new ReplayWindow();
         const seen = new Set<string>();

@@ -1,6 +1,6 @@
 import { overlaps } from "@cluster-os/std/ip";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseNetwork } from "../src/cidr.ts";
 import {
   AddressPlan,
@@ -56,8 +56,8 @@ describe("address plan", () => {
     );
   });
 
-  it("gives different indexes different addresses and pod networks, inside the plan", () => {
-    fc.assert(
+  it("gives different indexes different addresses and pod networks, inside the plan", async () => {
+    await fc.assert(
       fc.property(index, index, (one, other) => {
         expect(isInside(`${meshAddress(plan, one)}/32`, plan.mesh)).to.equal(true);
         expect(isInside(podNetwork(plan, one), plan.pods)).to.equal(true);
@@ -87,7 +87,7 @@ describe("address plan", () => {
     for (const { lan } of lans) expect(AddressPlan.safeParse(chooseAddressPlan(lan)).success).to.equal(true);
   });
 
-  it("chooses a plan that overlaps no local network, or throws", () => {
+  it("chooses a plan that overlaps no local network, or throws", async () => {
     const octet = fc.nat(255);
     const lan = fc.tuple(
       fc.constantFrom(10, 100, 172, 192),
@@ -96,7 +96,7 @@ describe("address plan", () => {
       octet,
       fc.integer({ min: 8, max: 32 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(
           lan.map(([a, b, c, d, bits]) => `${a}.${b}.${c}.${d}/${bits}`),

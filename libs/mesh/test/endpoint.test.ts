@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseEndpoint } from "../src/index.ts";
 
 describe("endpoint", () => {
@@ -33,13 +33,13 @@ describe("endpoint", () => {
     });
   }
 
-  it("is idempotent and never returns whitespace", () => {
+  it("is idempotent and never returns whitespace", async () => {
     const text = fc.oneof(
       fc.string(),
       fc.tuple(fc.ipV6(), fc.nat(70_000)).map(([address, port]) => `[${address}]:${port}`),
       fc.tuple(fc.ipV4(), fc.nat(70_000)).map(([address, port]) => `${address}:${port}`),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(text, (input) => {
         const parsed = parseEndpoint(input);
         if (parsed === undefined) return;

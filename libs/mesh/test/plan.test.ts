@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { toHex } from "@cluster-os/std";
 import {
   chooseAddressPlan,
@@ -82,7 +82,7 @@ describe("desiredMesh", () => {
 describe("planDevice", () => {
   it("converges to the desired state from any state", async () => {
     await fc.assert(
-      fc.asyncProperty(anyChange, anyMembers, async (before, after) => {
+      fc.property(anyChange, anyMembers, async (before, after) => {
         const device = new InMemoryWireGuard(["cos0"], publicKeyOf);
         await device.configure("cos0", before);
         await applied(after, device);
@@ -301,7 +301,7 @@ describe("planLink", () => {
     ]);
   });
 
-  it("converges from any state", () => {
+  it("converges from any state", async () => {
     const route = fc.record({
       destination: fc.constantFrom("10.86.0.0/16", "10.9.0.0/16"),
       source: fc.constantFrom("10.86.0.7", "10.86.0.8"),
@@ -312,7 +312,7 @@ describe("planLink", () => {
       addresses: fc.uniqueArray(fc.constantFrom("10.86.0.7/32", "10.86.0.8/32")),
       routes: fc.uniqueArray(route, { selector: ({ destination }) => destination }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(state, (before) => {
         expect(planLink(planLink(before, desired).reduce(applyAction, before), desired)).to.deep.equal([]);
       }),

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { toHex } from "@cluster-os/std";
 import { WireGuardError, type DeviceState } from "../src/index.ts";
 import { checkResponse, encodeChange, parseState } from "../src/uapi.ts";
@@ -95,8 +95,8 @@ describe("userspace protocol", () => {
     });
   }
 
-  it("round-trips any state through the daemon's format", () => {
-    fc.assert(
+  it("round-trips any state through the daemon's format", async () => {
+    await fc.assert(
       fc.property(deviceState, (state) => {
         expect(parseState(state.name, render(state), same)).to.deep.equal(state);
       }),
@@ -117,7 +117,7 @@ describe("userspace protocol", () => {
     }
   });
 
-  it("returns a state or a WireGuardError for a corrupted response, and never invents a peer", () => {
+  it("returns a state or a WireGuardError for a corrupted response, and never invents a peer", async () => {
     const line = fc.oneof(
       fc.string(),
       fc.constantFrom(
@@ -132,7 +132,7 @@ describe("userspace protocol", () => {
       ),
     );
     const corruption = fc.array(fc.record({ at: fc.nat(), line: fc.option(line) }), { maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(deviceState, corruption, (state, changes) => {
         const lines = render(state).split("\n");
         for (const change of changes)

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { WireGuardError, type DeviceChange, type DeviceState, type PeerChange } from "@cluster-os/mesh";
 import { concatBytes, toHex } from "@cluster-os/std";
 import { formatIp } from "@cluster-os/std/ip";
@@ -98,8 +98,8 @@ function stateOf({ name, publicKey, listenPort, peers }: ModelDevice): DeviceSta
 }
 
 describe("encoding properties", () => {
-  it("any dump of the kernel model is parsed correctly, in parts of any size", () => {
-    fc.assert(
+  it("any dump of the kernel model is parsed correctly, in parts of any size", async () => {
+    await fc.assert(
       fc.property(modelOf, fc.integer({ min: 300, max: 4_000 }), (model, limit) => {
         const parts = dumpDevice(model, limit);
         expect(deviceState(parseDevice(parts), zoneOf)).to.deep.equal(stateOf(model));
@@ -107,8 +107,8 @@ describe("encoding properties", () => {
     );
   });
 
-  it("a change has the same effect in one message and in many", () => {
-    fc.assert(
+  it("a change has the same effect in one message and in many", async () => {
+    await fc.assert(
       fc.property(change, fc.integer({ min: 400, max: 1_500 }), (wanted, limit) => {
         const whole = modelDevice(3, "cos0");
         const split = modelDevice(3, "cos0");
@@ -140,18 +140,20 @@ describe("encoding properties", () => {
     expect(device.peers.size).to.equal(0);
   });
 
-  it("addresses round-trip", () => {
-    fc.assert(
+  it("addresses round-trip", async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(v4, v6),
         (bytes) => void expect(parseAddress(formatIp(bytes))).to.deep.equal(bytes),
       ),
     );
-    fc.assert(fc.property(fc.oneof(fc.string(), fc.ipV6(), fc.ipV4()), (text) => void parseAddress(text)));
+    await fc.assert(
+      fc.property(fc.oneof(fc.string(), fc.ipV6(), fc.ipV4()), (text) => void parseAddress(text)),
+    );
   });
 
-  it("endpoints and socket addresses round-trip", () => {
-    fc.assert(
+  it("endpoints and socket addresses round-trip", async () => {
+    await fc.assert(
       fc.property(socketAddress, (input) => {
         expect(readSocketAddress(encodeSocketAddress(input))).to.deep.equal(input);
         const zone = input.scopeId === 0 ? "" : `%${zoneOf(input.scopeId) ?? input.scopeId}`;
@@ -163,9 +165,9 @@ describe("encoding properties", () => {
     );
   });
 
-  it("attributes and messages round-trip", () => {
+  it("attributes and messages round-trip", async () => {
     const entries = fc.array(fc.record({ type: fc.nat(0x3fff), payload: fc.uint8Array({ maxLength: 50 }) }));
-    fc.assert(
+    await fc.assert(
       fc.property(entries, (input) => {
         const bytes = concatBytes(...input.map(({ type, payload }) => attribute(type, payload)));
         expect(readAttributes(bytes).map(plain)).to.deep.equal(input.map(plain));
@@ -173,7 +175,7 @@ describe("encoding properties", () => {
     );
     const header = { type: fc.nat(0xffff), flags: fc.nat(0xffff), sequence: fc.nat(0xffffffff) };
     const messages = fc.array(fc.record({ ...header, payload: fc.uint8Array({ maxLength: 50 }) }));
-    fc.assert(
+    await fc.assert(
       fc.property(messages, (input) => {
         const read = readMessages(concatBytes(...input.map(encodeMessage)));
         expect(read.map(plain)).to.deep.equal(input.map(plain));
@@ -202,15 +204,15 @@ describe("garbage", () => {
     }
   };
 
-  it("parses as a device or causes a NetlinkFormatError", () => {
-    fc.assert(
+  it("parses as a device or causes a NetlinkFormatError", async () => {
+    await fc.assert(
       fc.property(garbage, (bytes) => harmless(() => deviceState(parseDevice([bytes]), zoneOf))),
       { numRuns: 1000 },
     );
   });
 
-  it("parses as messages or causes a NetlinkFormatError", () => {
-    fc.assert(
+  it("parses as messages or causes a NetlinkFormatError", async () => {
+    await fc.assert(
       fc.property(garbage, (bytes) =>
         harmless(() => readMessages(bytes).map((message) => readOutcome(message))),
       ),
@@ -220,7 +222,7 @@ describe("garbage", () => {
 
   it("from a socket causes only WireGuardErrors, and leaves no socket open", async () => {
     const links = [{ index: 3, name: "cos0", kind: "wireguard" }];
-    const property = fc.asyncProperty(garbage, fc.nat(4), async (bytes, after) => {
+    const property = fc.property(garbage, fc.nat(4), async (bytes, after) => {
       const kernel = new FakeKernel({ links });
       let responses = 0;
       const device = new KernelWireGuard({
@@ -251,8 +253,8 @@ describe("garbage", () => {
     await fc.assert(property, { numRuns: 300 });
   });
 
-  it("as an error number still gets a message", () => {
-    fc.assert(
+  it("as an error number still gets a message", async () => {
+    await fc.assert(
       fc.property(fc.integer(), (errno) => void expect(new NetlinkError(errno).message).to.match(/\w/)),
     );
   });
@@ -291,8 +293,8 @@ const change: fc.Arbitrary<DeviceChange> = fc.record(
 );
 
 describe("zones", () => {
-  it("are those of the endpoints", () => {
-    fc.assert(
+  it("are those of the endpoints", async () => {
+    await fc.assert(
       fc.property(change, (wanted) => {
         const exists = wanted.peers.some(
           (peer) => peer.kind === "set-peer" && peer.endpoint?.includes("%eth0"),

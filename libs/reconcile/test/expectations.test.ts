@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Expectations } from "../src/index.ts";
 
 describe("Expectations", () => {
@@ -46,10 +46,10 @@ describe("Expectations", () => {
     expect(expectations.isFulfilled("set", 0)).to.equal(true);
   });
 
-  it("waits exactly while a change is missing, in any order of events", () => {
+  it("waits exactly while a change is missing, in any order of events", async () => {
     const signs = fc.uniqueArray(fc.constantFrom("a", "b", "c", "d", "e"), { minLength: 1 });
     const seen = fc.array(fc.constantFrom("a", "b", "c", "d", "e", "f"));
-    fc.assert(
+    await fc.assert(
       fc.property(signs, seen, (expected, observed) => {
         const expectations = new Expectations();
         expectations.expect("key", expected, 0);

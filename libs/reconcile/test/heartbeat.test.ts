@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isUnchangedFor, evaluateHeartbeat, observeValue, type ObservedValue } from "../src/index.ts";
 
 describe("heartbeat observation", () => {
@@ -38,9 +38,9 @@ describe("heartbeat observation", () => {
     });
   }
 
-  it("never expires while the writer is on time, for any polling pattern", () => {
+  it("never expires while the writer is on time, for any polling pattern", async () => {
     const gaps = fc.array(fc.integer({ min: 1, max: 5000 }), { minLength: 1, maxLength: 100 });
-    fc.assert(
+    await fc.assert(
       fc.property(gaps, (intervals) => {
         let now = 0;
         let observed: ObservedValue | undefined;

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { seededRng } from "@cluster-os/std";
 import { RateLimiter, TokenBucket } from "../src/index.ts";
 
@@ -7,8 +7,8 @@ import { RateLimiter, TokenBucket } from "../src/index.ts";
 const UNLIMITED = { perSecond: 1e6, burst: 1e6 };
 
 describe("RateLimiter", () => {
-  it("backs off from 5 ms to at most 1000 s, with 50% jitter", () => {
-    fc.assert(
+  it("backs off from 5 ms to at most 1000 s, with 50% jitter", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 60 }), (seed, failures) => {
         const limiter = new RateLimiter({ rng: seededRng(seed), overall: UNLIMITED });
         const delays = Array.from({ length: failures }, () => limiter.next("a", 0));
@@ -38,13 +38,13 @@ describe("RateLimiter", () => {
 });
 
 describe("TokenBucket", () => {
-  it("allows the burst and then the sustained rate, for any call pattern", () => {
+  it("allows the burst and then the sustained rate, for any call pattern", async () => {
     const options = fc.record({
       perSecond: fc.integer({ min: 1, max: 1000 }),
       burst: fc.integer({ min: 1, max: 50 }),
     });
     const pauses = fc.array(fc.nat({ max: 500 }), { maxLength: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(options, pauses, (limits, gaps) => {
         const bucket = new TokenBucket(limits);
         let now = 0;

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { seededRng, type Instant } from "@cluster-os/std";
 import { RateLimiter, WorkQueue } from "../src/index.ts";
 
@@ -110,8 +110,8 @@ const property = (make: () => WorkQueue) =>
 const limiter = (): RateLimiter => new RateLimiter({ rng: seededRng(7) });
 
 describe("WorkQueue compared with a reference implementation", () => {
-  it("returns the same keys in the same order, loses none, and never returns a key in progress", () => {
-    fc.assert(
+  it("returns the same keys in the same order, loses none, and never returns a key in progress", async () => {
+    await fc.assert(
       property(() => new WorkQueue({ limiter: limiter() })),
       { numRuns: 2000 },
     );
@@ -160,12 +160,12 @@ describe("WorkQueue compared with a reference implementation", () => {
     }
   }
   for (const Mutant of [DropsKeysAddedDuringWork, ReturnsKeysInProgress, ShortensDelays, LosesRetries]) {
-    it(`detects the faulty queue ${Mutant.name}`, () => {
-      const details = fc.check(
+    it(`detects the faulty queue ${Mutant.name}`, async () => {
+      const run = fc.assert(
         property(() => new Mutant({ limiter: limiter() })),
         { numRuns: 2000 },
       );
-      expect(details.failed).to.equal(true);
+      expect(await run.catch(String)).to.include("Counterexample");
     });
   }
 });

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   applyDifference,
   encodeDifference,
@@ -36,8 +36,8 @@ const apply = (base: Manifest, sequence: number, bytes: Uint8Array): Manifest =>
   applyDifference(base, sequence, bytes, SOUND_RULES);
 
 describe("a difference between snapshots", () => {
-  it("rebuilds any snapshot from any base", () => {
-    fc.assert(
+  it("rebuilds any snapshot from any base", async () => {
+    await fc.assert(
       fc.property(entries, entries, (before, after) => {
         const [base, next] = [manifest(4, before), manifest(6, after, ["a", "b", "c"])];
         expect(apply(base, 6, encodeDifference(base, next))).to.deep.equal(next);

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { execFileSync, fork } from "node:child_process";
 import {
   chmod,
@@ -173,7 +173,7 @@ describe("a directory", () => {
     });
     const rounds = fc.array(fc.array(change, { minLength: 1, maxLength: 6 }), { minLength: 2, maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(rounds, async (batches) => {
+      fc.property(rounds, async (batches) => {
         await rm(directory, { recursive: true });
         await mkdir(directory);
         const reader = new DirectoryReader(directory, plainReadingOrder, store);
@@ -195,7 +195,7 @@ describe("a directory", () => {
     const action = fc.record({ kind: fc.constantFrom("submit", "forget", "save"), job });
     const rounds = fc.array(fc.array(action, { minLength: 1, maxLength: 6 }), { minLength: 2, maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(rounds, async (batches) => {
+      fc.property(rounds, async (batches) => {
         await rm(directory, { recursive: true });
         await mkdir(directory);
         for (let number = 1; number <= 6; number += 1) submit(directory, number, 1);

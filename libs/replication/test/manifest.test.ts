@@ -1,6 +1,6 @@
 import { encodeCbor } from "@cluster-os/identity";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   decodeManifest,
   decodeMessage,
@@ -94,9 +94,9 @@ describe("a manifest", () => {
     expect(encodeManifest(manifest).subarray(0, -32)).to.deep.equal(body);
   });
 
-  it("accepts the order that sortEntries produces", () => {
+  it("accepts the order that sortEntries produces", async () => {
     const path = fc.stringMatching(/^[a-c.]{1,3}$/).filter(isSafePath);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(path), (paths) => {
         const entries = sortEntries(paths.map((name): Entry => ({ kind: "link", path: name, target: "x" })));
         const manifest = { ...snapshot(1, 1, []), entries };
@@ -128,8 +128,8 @@ describe("a message", () => {
     });
   }
 
-  it("is not decoded from random bytes", () => {
-    fc.assert(
+  it("is not decoded from random bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         expect(() => decodeMessage(bytes)).to.throw("not a message");
       }),

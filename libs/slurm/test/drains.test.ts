@@ -1,6 +1,6 @@
 import { planDrains, type DrainAction, type NodeView } from "@cluster-os/slurm";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const OWN = "cluster-os: cordoned in Kubernetes";
 const view = (name: string, states: readonly string[], reason = ""): NodeView => ({
@@ -73,7 +73,7 @@ describe("planDrains", () => {
     it(name, () => expect(planDrains(desired, nodes)).to.deep.equal(expected));
   }
 
-  it("converges on the desired drains", () => {
+  it("converges on the desired drains", async () => {
     const node = fc.record({
       name: fc.constantFrom("n-a", "n-b", "n-c"),
       states: fc.constantFrom<string[]>(["IDLE"], ["IDLE", "DRAIN"], ["DOWN"], ["ALLOCATED"]),
@@ -82,7 +82,7 @@ describe("planDrains", () => {
       comment: fc.constant(""),
     });
     const nodes = fc.uniqueArray(node, { selector: ({ name }) => name });
-    fc.assert(
+    await fc.assert(
       fc.property(nodes, fc.subarray(["n-a", "n-b", "n-c"]), (before, names) => {
         const desired = names.map((name) => ({ node: name, reason: OWN }));
         const actions = planDrains(desired, before);

@@ -2,7 +2,7 @@ import { slurmNodeOf, ConfigurationError, memoryPerCpu, renderConfig, shareOf } 
 import { INVALID_SPECS } from "@cluster-os/api/testing";
 import { Timeouts } from "@cluster-os/std";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { MIXED, node, RICH, THREE } from "./fixtures.ts";
 import { expectGolden } from "./golden.ts";
 
@@ -75,9 +75,9 @@ describe("renderConfig", () => {
     expect(hash(["n-d", { gpus }])).not.to.equal(hash());
   });
 
-  it("does not depend on the order of the nodes", () => {
+  it("does not depend on the order of the nodes", async () => {
     const expected = renderConfig("default", RICH, MIXED);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray([...MIXED], { minLength: MIXED.length }), (nodes) => {
         expect(renderConfig("default", RICH, nodes)).to.deep.equal(expected);
       }),
@@ -142,8 +142,8 @@ describe("renderConfig", () => {
       words(files["slurm.conf"] ?? ""),
     ),
   );
-  it("lets no user text start a parameter, a line or a comment", () => {
-    fc.assert(
+  it("lets no user text start a parameter, a line or a comment", async () => {
+    await fc.assert(
       fc.property(fc.nat(fields.length - 1), nasty, (index, text) => {
         const spec = fields[index]?.(text) ?? {};
         const labelled = [node("n-a", { labels: { rack: text } }), node("n-b")];
@@ -167,8 +167,8 @@ describe("renderConfig", () => {
     );
   });
 
-  it("renders switch names as single words for any label value", () => {
-    fc.assert(
+  it("renders switch names as single words for any label value", async () => {
+    await fc.assert(
       fc.property(nasty, (text) => {
         const { files } = renderConfig("default", { topology: { label: "rack" } }, [
           node("n-a", { labels: { rack: text } }),
@@ -183,9 +183,9 @@ describe("renderConfig", () => {
 });
 
 describe("shareOf", () => {
-  it("divides a node exactly, and leaves something to both jobs and pods", () => {
+  it("divides a node exactly, and leaves something to both jobs and pods", async () => {
     const percent = fc.integer({ min: 1, max: 100 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 512 }),
         fc.integer({ min: 1, max: 4e6 }),
@@ -228,12 +228,12 @@ describe("the default memory of jobs", () => {
       .split("\n")
       .filter((line) => line.startsWith("DefMem"));
 
-  it("fits jobs on all CPUs of any node, and wastes at most an eighth", () => {
+  it("fits jobs on all CPUs of any node, and wastes at most an eighth", async () => {
     const share = fc.record({
       cpus: fc.integer({ min: 1, max: 512 }),
       memoryMib: fc.integer({ min: 1, max: 4e6 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(share, { minLength: 1, maxLength: 9 }), (shares) => {
         const each = memoryPerCpu(shares) ?? 0;
         const most = Math.min(...shares.map(({ cpus, memoryMib }) => Math.max(1, memoryMib / cpus)));

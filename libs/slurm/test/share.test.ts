@@ -1,6 +1,6 @@
 import { renderConfig, shareOf } from "@cluster-os/slurm";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { node } from "./fixtures.ts";
 
 /** The requests on a server: static pods, CoreDNS and three operators. The memory includes the eviction threshold. */
@@ -33,8 +33,8 @@ describe("the automatic split", () => {
       });
     });
 
-  it("leaves a server with two CPUs and 7 GiB, or more, room for a notebook and its hub", () => {
-    fc.assert(
+  it("leaves a server with two CPUs and 7 GiB, or more, room for a notebook and its hub", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 512 }),
         fc.integer({ min: 7168, max: 4e6 }),
@@ -46,8 +46,8 @@ describe("the automatic split", () => {
     );
   });
 
-  it("fits the control plane on the smallest server, and never promises the jobs' memory to pods", () => {
-    fc.assert(
+  it("fits the control plane on the smallest server, and never promises the jobs' memory to pods", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 8 }),
         fc.integer({ min: 1700, max: 16_384 }),

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { formatIp, formatIpv4, overlaps, parseCidr, parseIp, parseIpv4 } from "../src/ip.ts";
 
 describe("IP addresses", () => {
@@ -20,10 +20,10 @@ describe("IP addresses", () => {
       expect(parseIp(text), text).to.equal(undefined);
   });
 
-  it("are accepted exactly if Node.js accepts them", () => {
+  it("are accepted exactly if Node.js accepts them", async () => {
     const piece = fc.constantFrom(":", ":", "::", "0", "1:", "2:3:4:", "fFff", "00001", "1.2.3.4", ".", "g");
     const pieces = fc.array(piece, { maxLength: 10, size: "max" }).map((all) => all.join(""));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(pieces, fc.ipV4Extended(), fc.ipV6()), (text) => {
         expect(parseIp(text) !== undefined).to.equal(isIP(text) !== 0);
       }),
@@ -31,13 +31,13 @@ describe("IP addresses", () => {
     );
   });
 
-  it("are formatted as the URL parser formats them", () => {
+  it("are formatted as the URL parser formats them", async () => {
     const sparse = fc.array(fc.constantFrom("0", "0", "1", "100"), { minLength: 8, maxLength: 8 });
     const texts = fc.oneof(
       fc.ipV6(),
       sparse.map((groups) => groups.join(":")),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         expect(`[${formatIp(parseIp(text)?.toByteArray() ?? [])}]`).to.equal(
           new URL(`http://[${text}]/`).hostname,

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   backoffMs,
   fromHex,
@@ -32,8 +32,8 @@ describe("seededRng", () => {
     expect(hits).to.be.within(850, 1150);
   });
 
-  it("shuffles to a permutation", () => {
-    fc.assert(
+  it("shuffles to a permutation", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer()), fc.integer(), (items, seed) => {
         expect([...shuffled(seededRng(seed), items)].sort()).to.deep.equal([...items].sort());
       }),
@@ -42,9 +42,9 @@ describe("seededRng", () => {
 });
 
 describe("backoffMs", () => {
-  it("stays between half and all of the exponential delay, up to the maximum", () => {
+  it("stays between half and all of the exponential delay, up to the maximum", async () => {
     const policy = { initialMs: 100, maxMs: 5000, factor: 2 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 40 }), fc.integer(), (failures, seed) => {
         const full = Math.min(5000, 100 * 2 ** (failures - 1));
         expect(backoffMs(policy, failures, seededRng(seed))).to.be.within(full / 2, full);
@@ -54,8 +54,8 @@ describe("backoffMs", () => {
 });
 
 describe("bytes", () => {
-  it("round-trips through hexadecimal", () => {
-    fc.assert(
+  it("round-trips through hexadecimal", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         expect(fromHex(toHex(bytes))).to.deep.equal(bytes);
       }),

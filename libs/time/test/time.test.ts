@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   agreement,
   clockOffset,
@@ -41,9 +41,9 @@ describe("chrony's rendered files", () => {
     );
   });
 
-  it("is the same text for the same sources in any order", () => {
+  it("is the same text for the same sources in any order", async () => {
     const address = fc.integer({ min: 1, max: 9 }).map((index) => `10.86.0.${index}`);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(address), fc.array(address), (outside, servers) => {
         const reordered = { outside: [...outside].reverse(), servers: [...servers, ...servers].reverse() };
         expect(renderSources(reordered)).to.equal(renderSources({ outside, servers }));
@@ -86,9 +86,9 @@ describe("planTime", () => {
   for (const [name, observed, target, expected] of cases)
     it(name, () => expect(planTime(observed, target).map(({ kind }) => kind)).to.deep.equal(expected));
 
-  it("converges to the desired state from any state", () => {
+  it("converges to the desired state from any state", async () => {
     const text = fc.option(fc.constantFrom<string>("", "a", "c", "s"), { nil: undefined });
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, fc.boolean(), (config, sources, isRunning) => {
         const chrony = { config, sources, isRunning, follows: isRunning ? `${config} ${sources}` : "" };
         for (const action of planTime(chrony, desired)) {
@@ -221,9 +221,9 @@ describe("two clocks", () => {
   it("are compared at the midpoint of the round trip", () =>
     expect(clockOffset({ askedAt: 1_000, answeredAt: 1_200, theirs: 5_100 })).to.equal(-4_000));
 
-  it("an offset's error is at most half the round trip", () => {
+  it("an offset's error is at most half the round trip", async () => {
     const ms = fc.integer({ min: 0, max: 3_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(ms, ms, fc.integer({ min: -4e6, max: 4e6 }), (there, back, ahead) => {
         // The other's clock reads `1e9 - ahead` at this clock's 1e9.
         const reading = { askedAt: 1e9, answeredAt: 1e9 + there + back, theirs: 1e9 + there - ahead };

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { DesiredAccount } from "../../src/roles/accounts/desired.ts";
 import { planAccounts, rootKeysOf, type Account, type Group } from "../../src/roles/accounts/plan.ts";
 import { reportIds } from "../../src/roles/accounts/report.ts";
@@ -177,7 +177,7 @@ describe("accounts: plan", () => {
     });
   }
 
-  it("converges on the desired users", () => {
+  it("converges on the desired users", async () => {
     const user = fc.record({
       name: fc.constantFrom("ada", "bob", "eve"),
       uid: fc.constantFrom(2000, 2001, 2002),
@@ -189,7 +189,7 @@ describe("accounts: plan", () => {
     const users = fc
       .uniqueArray(user, { selector: ({ name }) => name })
       .filter((all) => new Set(all.map(({ uid }) => uid)).size === all.length);
-    fc.assert(
+    await fc.assert(
       fc.property(users, users, (first, second) => {
         const after = [first, second].reduce<readonly Account[]>(
           (accounts, desired) =>

@@ -1,6 +1,6 @@
 import { signingKeyAt, type SlurmKeys } from "@cluster-os/api";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { planJwks, type JwksObserved } from "../../src/roles/slurm/jwks.ts";
 import {
   loadedMungeKeys,
@@ -94,9 +94,9 @@ describe("slurm: keys of auth/slurm", () => {
       expect(generationsOf(observed.loaded ?? { others: [] }, desiredKeys)).to.deep.equal(expected));
   }
 
-  it("never signs with a key that another node rejects, in any order of reloads", () => {
+  it("never signs with a key that another node rejects, in any order of reloads", async () => {
     const orders = fc.array(fc.nat({ max: 3 }), { minLength: 40, maxLength: 120 });
-    fc.assert(
+    await fc.assert(
       fc.property(orders, (order) => {
         expect(rotate(order)).to.equal("accepted");
       }),

@@ -1,6 +1,6 @@
 import { decodeConfigFile } from "@cluster-os/config";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { conda, pip, read, rejection } from "./support.ts";
 
 const FILE = `name: lab
@@ -136,8 +136,8 @@ describe("environment.yml", () => {
     });
   }
 
-  it("never throws on a damaged file", () => {
-    fc.assert(
+  it("never throws on a damaged file", async () => {
+    await fc.assert(
       fc.property(fc.nat(FILE.length), fc.nat(20), fc.string(), (at, removed, inserted) => {
         expect(rejection(FILE.slice(0, at) + inserted + FILE.slice(at + removed))).to.match(
           /^(accepted|line \d)/,

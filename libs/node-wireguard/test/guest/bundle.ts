@@ -19,7 +19,7 @@ export async function bundleContract(out: string): Promise<void> {
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node24",
+    target: "node26",
     conditions: ["@cluster-os/source"],
     banner: {
       js: 'import { createRequire as requireIn } from "node:module";\nconst require = requireIn(import.meta.url);',

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { mib, Model, pod, type ModelNode } from "./model.ts";
 
 const pick = <T>(items: readonly T[], index: number) => items[index % items.length];
@@ -26,7 +26,7 @@ const EVENTS: Readonly<Record<string, Event>> = {
 };
 
 /** After each event the components run for some seconds. Those that are stalled, as in an API outage, skip their steps. */
-function holds(events: Readonly<Record<string, Event>>, invariant: (node: ModelNode) => void) {
+async function holds(events: Readonly<Record<string, Event>>, invariant: (node: ModelNode) => void) {
   const phase = fc.record({
     event: fc.constantFrom(...Object.keys(events), "new pod", "new job"),
     node: fc.nat(1),
@@ -34,7 +34,7 @@ function holds(events: Readonly<Record<string, Event>>, invariant: (node: ModelN
     seconds: fc.nat(8),
     stalled: fc.array(fc.nat(18), { maxLength: 3 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(phase, { maxLength: 60, size: "max" }), (phases) => {
       const model = new Model(2);
       for (const { event, node, number, seconds, stalled } of phases) {

@@ -1,6 +1,6 @@
 import { renderConfig, sharingOf, type SlurmNode } from "@cluster-os/slurm";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { node } from "../fixtures.ts";
 
 const render = (change: Partial<SlurmNode>, spec = {}) =>
@@ -38,8 +38,8 @@ describe("a node in the pool", () => {
     expect(cost({ memoryMib: 16_384, avoidsStorage: true }), "for backups").to.equal(256);
   });
 
-  it("accounts for every MiB once", () => {
-    fc.assert(
+  it("accounts for every MiB once", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1024, max: 4_000_000 }), (total) => {
         const { memoryMib, pool } = settings({ memoryMib: total });
         expect(memoryMib + pool!.allowanceMib + pool!.hostMib + 100).to.equal(total);

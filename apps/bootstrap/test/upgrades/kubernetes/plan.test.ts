@@ -1,7 +1,7 @@
 import type { NodeId } from "@cluster-os/identity";
 import { seededRng } from "@cluster-os/std";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   planUpgrade,
   type UpgradeNode,
@@ -245,8 +245,8 @@ class Cluster {
 }
 
 describe("an upgrade", () => {
-  it("never takes down a second server, never upgrades a kubelet before a control plane, and completes when all nodes are back", () => {
-    fc.assert(
+  it("never takes down a second server, never upgrades a kubelet before a control plane, and completes when all nodes are back", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 3, max: 8 }), fc.integer(), (size, seed) => {
         const cluster = new Cluster(size, seed);
         for (let pass = 0; pass < 80; pass++) cluster.run(0.05);

@@ -1,6 +1,6 @@
 import { compareVersions } from "@cluster-os/kubernetes";
 import { expect } from "chai";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   etcdProblem,
   upgradePath,
@@ -12,8 +12,8 @@ describe("Kubernetes versions", () => {
     .tuple(fc.integer({ min: 1, max: 2 }), fc.nat(40), fc.nat(20))
     .map((parts) => ({ parts, text: `v${parts.join(".")}` }));
 
-  it("are ordered by their three numbers", () => {
-    fc.assert(
+  it("are ordered by their three numbers", async () => {
+    await fc.assert(
       fc.property(version, version, (left, right) => {
         const at = [0, 1, 2].find((position) => left.parts[position] !== right.parts[position]);
         const expected = at === undefined ? 0 : Math.sign((left.parts[at] ?? 0) - (right.parts[at] ?? 0));

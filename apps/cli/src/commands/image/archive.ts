@@ -2,10 +2,10 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { posix } from "node:path";
-import { pipeline, Readable } from "node:stream";
+import { pipeline } from "node:stream";
 import { createGunzip, createZstdDecompress } from "node:zlib";
 import { imageSizeText, MAX_IMAGE_BYTES, MAX_IMAGE_DOCUMENT_BYTES } from "@cluster-os/api";
-import { Parser, type ReadEntry } from "tar";
+import { entries, type ReadEntry } from "tar";
 
 const MAX_ENTRIES = 10_000;
 const MAX_TEXT_BYTES = 16 * MAX_IMAGE_DOCUMENT_BYTES;
@@ -34,29 +34,15 @@ export interface ArchiveFile extends Content {
 /** The files of an archive by path, with links resolved. */
 export type Archive = ReadonlyMap<string, ArchiveFile>;
 
-type Chunks = AsyncIterable<Buffer>;
+type Chunks = AsyncIterable<Uint8Array>;
 type Visitor = (entry: ReadEntry, path: string) => Promise<void>;
 
 /** Calls `visit` for one entry after the other. It may read the entry's content. */
 export async function visitEntries(file: string, visit: Visitor): Promise<void> {
   const source = createReadStream(file, { highWaterMark: 2 ** 20 });
   try {
-    const input = Readable.from((await decompress(source)).chunks);
-    await new Promise<void>((resolve, reject) => {
-      let visited = Promise.resolve();
-      const parser = new Parser({ strict: true, brotli: false });
-      parser.on("entry", (entry: ReadEntry) => {
-        visited = visited.then(async () => {
-          await visit(entry, posix.normalize(entry.path));
-          entry.resume();
-        });
-        visited.catch(reject);
-      });
-      parser.on("error", reject).on("end", () => resolve(visited));
-      parser.on("drain", () => input.resume());
-      input.on("error", reject).on("end", () => parser.end());
-      input.on("data", (chunk: Buffer) => parser.write(chunk) || input.pause());
-    });
+    for await (const entry of entries((await decompress(source)).chunks, { strict: true }))
+      await visit(entry, posix.normalize(entry.path));
   } finally {
     source.destroy();
   }
@@ -88,9 +74,9 @@ export async function scanArchive(file: string): Promise<Archive> {
 
 async function scanFile(entry: ReadEntry, path: string): Promise<ArchiveFile> {
   const [stored, unpacked] = [createHash("sha256"), createHash("sha256")];
-  const kept: Buffer[] = [];
+  const kept: Uint8Array[] = [];
   async function* read(): Chunks {
-    for await (const chunk of entry) {
+    for await (const chunk of entry.body) {
       stored.update(chunk);
       if (entry.size <= MAX_IMAGE_DOCUMENT_BYTES) kept.push(chunk);
       yield chunk;

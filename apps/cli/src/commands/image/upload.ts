@@ -47,7 +47,7 @@ export async function uploadBlobs(
   try {
     await visitEntries(file, async (entry, path) => {
       const blob = blobs.get(path);
-      if (blob) await write(blob.digest, Readable.from(entry, { objectMode: false }));
+      if (blob) await write(blob.digest, Readable.from(entry.body, { objectMode: false }));
     });
     for (const { digest, manifest } of distinct) await write(digest, manifest);
     const names = [...new Set([...blobs.values(), ...distinct].map(({ digest }) => digestHex(digest)))];
