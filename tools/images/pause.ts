@@ -6,6 +6,16 @@ import { TARGET } from "../architecture/index.ts";
 export async function buildPause(path: string): Promise<string> {
   const flags = ["-Os", "-s", "-static", "-nostdlib", "-fno-stack-protector", "-Wl,--build-id=none"];
   const source = join(import.meta.dirname, "pause/pause.c");
-  await execa(TARGET.cc, [TARGET.cStandard, ...flags, "-Wall", "-Wextra", "-Werror", "-o", path, source]);
+  await execa(TARGET.cc, [
+    TARGET.cStandard,
+    "-D_GNU_SOURCE",
+    ...flags,
+    "-Wall",
+    "-Wextra",
+    "-Werror",
+    "-o",
+    path,
+    source,
+  ]);
   return path;
 }
