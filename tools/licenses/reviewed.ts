@@ -45,6 +45,7 @@ export const WITHOUT_TEXT: readonly ReviewedLicense[] = [
     notice:
       "Copyright (c) 2019-2023 Project Jupyter Contributors\nCopyright (c) 2014-2017, PhosphorJS Contributors",
   },
+  { purl: /^pkg:npm\/%40mathjax\//, license: "Apache-2.0", notice: "Copyright The MathJax Consortium" },
   { purl: /^pkg:npm\/%40microsoft\/fast-/, license: "MIT", notice: "Copyright (c) Microsoft Corporation" },
   { purl: /^pkg:npm\/json-schema-merge-allof@/, license: "MIT", notice: "Copyright Martin Hansen" },
   {

@@ -6,7 +6,10 @@ const CLIENT_MODULE =
   /^\t(k8s\.io\/(?:api|apimachinery|client-go|klog\/v2|kube-openapi|utils)|golang\.org\/x\/(?:net|sys|text)|google\.golang\.org\/protobuf) v\S+/gm;
 
 describe("Go programs with Kubernetes' libraries", () => {
-  const versionsOf = (program: string) => read(`tools/${program}/go.mod`).match(CLIENT_MODULE);
+  const versionsOf = (program: string) =>
+    read(`tools/${program}/go.mod`)
+      .replace(/^exclude \([^)]*/m, "")
+      .match(CLIENT_MODULE);
   const optionsOf = (program: string) =>
     read(`tools/${program}/build.sh`).match(/CGO_ENABLED=\d|-trimpath|-(gcflags|tags)\S*/g);
 

@@ -78,7 +78,7 @@ describe("clusternode-operator on a real API server", function () {
       nodeLeaseObject(NAME),
       ...agentAccessObjects(NAME),
     ];
-    for (const object of objects) await admin.create(resourceOf(object, [NODES as never]), object);
+    for (const object of objects) await admin.create(resourceOf(object, [NODES]), object);
     running = createOperator({
       client: operator,
       metrics,

@@ -13,6 +13,7 @@ metadata:
 value: 1000000000
 preemptionPolicy: Never
 description: For the pods that request SLURM's part of each node.
+
 ---
 # Source: cluster-os/templates/pod-disruption-budget.yaml
 apiVersion: policy/v1
@@ -31,6 +32,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: clusternode-operator
       app.kubernetes.io/part-of: cluster-os
+
 ---
 # Source: cluster-os/templates/pod-disruption-budget.yaml
 apiVersion: policy/v1
@@ -49,6 +51,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: slurm-operator
       app.kubernetes.io/part-of: cluster-os
+
 ---
 # Source: cluster-os/templates/pod-disruption-budget.yaml
 apiVersion: policy/v1
@@ -67,6 +70,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: workspace-operator
       app.kubernetes.io/part-of: cluster-os
+
 ---
 # Source: cluster-os/templates/addons/metrics-server.yaml
 apiVersion: v1
@@ -79,6 +83,7 @@ metadata:
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.3.0"
+
 ---
 # Source: cluster-os/templates/addons/network-policy.yaml
 apiVersion: v1
@@ -91,6 +96,7 @@ metadata:
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.3.0"
+
 ---
 # Source: cluster-os/templates/addons/traefik.yaml
 apiVersion: v1
@@ -103,6 +109,7 @@ metadata:
     app.kubernetes.io/part-of: cluster-os
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.3.0"
+
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 # workspace-operator creates the Deployment of jupyterhub-operator when a node has the package cluster-os-jupyter.
@@ -117,6 +124,7 @@ metadata:
     app.kubernetes.io/managed-by: cluster-os
     app.kubernetes.io/version: "0.3.0"
 automountServiceAccountToken: false
+
 ---
 # Source: cluster-os/templates/service-account.yaml
 apiVersion: v1
@@ -131,6 +139,7 @@ metadata:
     app.kubernetes.io/version: "0.3.0"
 # Only pods that opt in get its token.
 automountServiceAccountToken: false
+
 ---
 # Source: cluster-os/templates/service-account.yaml
 apiVersion: v1
@@ -145,6 +154,7 @@ metadata:
     app.kubernetes.io/version: "0.3.0"
 # Only pods that opt in get its token.
 automountServiceAccountToken: false
+
 ---
 # Source: cluster-os/templates/service-account.yaml
 apiVersion: v1
@@ -159,6 +169,7 @@ metadata:
     app.kubernetes.io/version: "0.3.0"
 # Only pods that opt in get its token.
 automountServiceAccountToken: false
+
 ---
 # Source: cluster-os/templates/addons/traefik.yaml
 apiVersion: v1
@@ -179,6 +190,7 @@ data:
       options:
         default:
           alpnProtocols: [http/1.1, h2]
+
 ---
 # Source: cluster-os/templates/addons/metrics-server.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -208,6 +220,7 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
+
 ---
 # Source: cluster-os/templates/addons/metrics-server.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -224,6 +237,7 @@ rules:
   - apiGroups: [metrics.k8s.io]
     resources: [nodes, pods]
     verbs: [get, list]
+
 ---
 # Source: cluster-os/templates/addons/network-policy.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -251,6 +265,7 @@ rules:
   - apiGroups: [cluster-os.dev]
     resources: [clusterconfigurations]
     verbs: [list, watch]
+
 ---
 # Source: cluster-os/templates/addons/traefik.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -273,6 +288,7 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [ingressclasses, ingresses]
     verbs: [list, watch]
+
 ---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
 # Permissions of clusternode-operator. RBAC cannot express "named after a node", so admission-policies.yaml enforces that.
@@ -351,6 +367,7 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [list, watch]
+
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 # admission-policies.yaml limits the names of what it creates.
@@ -408,6 +425,7 @@ rules:
     resources: [clusterroles]
     resourceNames: ["cluster-os:jupyterhub-release"]
     verbs: [bind]
+
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 # What Helm needs in the namespace jupyterhub, including the permissions that the release grants to the hub.
@@ -439,6 +457,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [get, list, watch]
+
 ---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
 # Permissions of slurm-operator, limited by resource name where possible. RBAC cannot limit a create request by name, so
@@ -488,6 +507,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+
 ---
 # Source: cluster-os/templates/rbac/workspace-operator.yaml
 # Permissions of workspace-operator. admission-policies.yaml limits the names of what it creates.
@@ -568,6 +588,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+
 ---
 # Source: cluster-os/templates/addons/metrics-server.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -582,6 +603,7 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluster-os:metrics-server" }
 subjects:
   - { kind: ServiceAccount, name: cluster-os-metrics-server, namespace: kube-system }
+
 ---
 # Source: cluster-os/templates/addons/network-policy.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -596,6 +618,7 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluster-os:network-policy" }
 subjects:
   - { kind: ServiceAccount, name: cluster-os-network-policy, namespace: kube-system }
+
 ---
 # Source: cluster-os/templates/addons/traefik.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -610,6 +633,7 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "cluster-os:traefik" }
 subjects:
   - { kind: ServiceAccount, name: cluster-os-traefik, namespace: kube-system }
+
 ---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -629,6 +653,7 @@ subjects:
   - kind: ServiceAccount
     name: clusternode-operator
     namespace: cluster-os
+
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -648,6 +673,7 @@ subjects:
   - kind: ServiceAccount
     name: jupyterhub-operator
     namespace: cluster-os
+
 ---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -667,6 +693,7 @@ subjects:
   - kind: ServiceAccount
     name: slurm-operator
     namespace: cluster-os
+
 ---
 # Source: cluster-os/templates/rbac/workspace-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -686,6 +713,7 @@ subjects:
   - kind: ServiceAccount
     name: workspace-operator
     namespace: cluster-os
+
 ---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -723,6 +751,7 @@ rules:
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles, rolebindings]
     verbs: [delete]
+
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -770,6 +799,7 @@ rules:
     resources: [configmaps]
     resourceNames: [address-plan]
     verbs: [get]
+
 ---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -818,6 +848,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [list, watch]
+
 ---
 # Source: cluster-os/templates/rbac/workspace-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -858,6 +889,7 @@ rules:
     resources: [deployments]
     resourceNames: [jupyterhub-operator]
     verbs: [get, create, patch, delete]
+
 ---
 # Source: cluster-os/templates/rbac/clusternode-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -878,6 +910,7 @@ subjects:
   - kind: ServiceAccount
     name: clusternode-operator
     namespace: cluster-os
+
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -898,6 +931,7 @@ subjects:
   - kind: ServiceAccount
     name: jupyterhub-operator
     namespace: cluster-os
+
 ---
 # Source: cluster-os/templates/rbac/slurm-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -918,6 +952,7 @@ subjects:
   - kind: ServiceAccount
     name: slurm-operator
     namespace: cluster-os
+
 ---
 # Source: cluster-os/templates/rbac/workspace-operator.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -938,6 +973,7 @@ subjects:
   - kind: ServiceAccount
     name: workspace-operator
     namespace: cluster-os
+
 ---
 # Source: cluster-os/templates/addons/metrics-server.yaml
 # clusternode-operator registers this Service as the metrics API while the pod is ready.
@@ -957,6 +993,7 @@ spec:
     app.kubernetes.io/part-of: cluster-os
   ports:
     - { name: https, port: 443, targetPort: https }
+
 ---
 # Source: cluster-os/templates/addons/traefik.yaml
 # Every node's haproxy connects here, with the PROXY protocol.
@@ -977,6 +1014,7 @@ spec:
   ports:
     - { name: web, port: 80, targetPort: web }
     - { name: websecure, port: 443, targetPort: websecure }
+
 ---
 # Source: cluster-os/templates/rbac/jupyterhub-operator.yaml
 apiVersion: v1
@@ -996,6 +1034,7 @@ spec:
   ports:
     - name: http
       port: 8090
+
 ---
 # Source: cluster-os/templates/service.yaml
 apiVersion: v1
@@ -1016,6 +1055,7 @@ spec:
     - name: http
       port: 8080
       targetPort: http
+
 ---
 # Source: cluster-os/templates/service.yaml
 apiVersion: v1
@@ -1036,6 +1076,7 @@ spec:
     - name: http
       port: 8080
       targetPort: http
+
 ---
 # Source: cluster-os/templates/service.yaml
 apiVersion: v1
@@ -1056,6 +1097,7 @@ spec:
     - name: http
       port: 8080
       targetPort: http
+
 ---
 # Source: cluster-os/templates/service.yaml
 apiVersion: v1
@@ -1076,6 +1118,7 @@ spec:
     - name: http
       port: 8080
       targetPort: http
+
 ---
 # Source: cluster-os/templates/service.yaml
 # SLURM's REST API. slurmrestd is not a pod, so slurm-operator publishes its node in an EndpointSlice.
@@ -1090,6 +1133,7 @@ spec:
   ports:
     - name: http
       port: 6820
+
 ---
 # Source: cluster-os/templates/addons/network-policy.yaml
 # It is idle unless spec.networkPolicies of the ClusterConfiguration is Enabled.
@@ -1151,6 +1195,7 @@ spec:
             capabilities:
               drop: [ALL]
               add: [NET_ADMIN, NET_RAW]
+
 ---
 # Source: cluster-os/templates/addons/metrics-server.yaml
 apiVersion: apps/v1
@@ -1233,6 +1278,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+
 ---
 # Source: cluster-os/templates/addons/traefik.yaml
 apiVersion: apps/v1
@@ -1341,6 +1387,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+
 ---
 # Source: cluster-os/templates/deployment.yaml
 apiVersion: apps/v1
@@ -1471,6 +1518,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+
 ---
 # Source: cluster-os/templates/deployment.yaml
 apiVersion: apps/v1
@@ -1601,6 +1649,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+
 ---
 # Source: cluster-os/templates/deployment.yaml
 apiVersion: apps/v1
@@ -1731,12 +1780,15 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+
 ---
 # Source: cluster-os/templates/pod-disruption-budget.yaml
 # A drain takes one replica at a time.
+
 ---
 # Source: cluster-os/templates/service.yaml
 # Health and metrics of each operator.
+
 ---
 # Source: cluster-os/templates/addons/network-policy.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1764,6 +1816,7 @@ spec:
     - expression: variables.conditions.exists(c, c.status == "True")
       messageExpression: string(variables.conditions[0].message)
       message: NetworkPolicies are not enforced yet, because the cluster is starting.
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 # Generated from libs/api by tools/generate/main.ts; a change here is lost.
@@ -1818,6 +1871,7 @@ spec:
       message: node-agent may not write the condition IdentityVerified
     - expression: request.resource.resource != "clusternodes" || object.?status.?conditions.orValue([]).filter(c, c.type == "RootKeysExposed") == oldObject.?status.?conditions.orValue([]).filter(c, c.type == "RootKeysExposed")
       message: node-agent may not write the condition RootKeysExposed
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1890,6 +1944,7 @@ spec:
       message: clusternode-operator may not change a ClusterNode's spec
     - expression: request.?subResource.orValue("") != "status" || (object.?status.?conditions.orValue([]).filter(c, !(c.type in ["Ready","SpecApplied"])) == oldObject.?status.?conditions.orValue([]).filter(c, !(c.type in ["Ready","SpecApplied"])) && object.?status.?nodeID == oldObject.?status.?nodeID && object.?status.?roles == oldObject.?status.?roles)
       message: in a ClusterNode's status, clusternode-operator may write only the conditions Ready and SpecApplied
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1921,6 +1976,7 @@ spec:
   validations:
     - expression: '!(request.userInfo.username in ["system:node:" + params.metadata.labels["cluster-os.dev/revoked"], "cluster-os:node:" + params.metadata.labels["cluster-os.dev/revoked"], "cluster-os:server:" + params.metadata.labels["cluster-os.dev/revoked"]])'
       message: this node is revoked
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1947,6 +2003,7 @@ spec:
   validations:
     - expression: '!["audit-", "node-revoked-"].exists(prefix, oldObject.metadata.name.startsWith(prefix))'
       message: audit log entries and revocations are permanent
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1977,6 +2034,7 @@ spec:
   validations:
     - expression: "false"
       message: "this cluster was empty and is dissolving into another one with the same join key; its nodes join that cluster in a few minutes: repeat the request there"
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2029,6 +2087,7 @@ spec:
       message: port 80/tcp is reserved for JupyterHub; choose another port, or recreate the Service if no node has JupyterHub
     - expression: '!object.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 443 && p.port <= 443) || oldObject.spec.ports.exists(p, p.protocol == "TCP" && p.port >= 443 && p.port <= 443)'
       message: port 443/tcp is reserved for JupyterHub; choose another port, or recreate the Service if no node has JupyterHub
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2085,6 +2144,7 @@ spec:
       message: workspace-operator creates and deletes only volumes in the shared file system or of environments
     - expression: object == null || !object.metadata.?labels.orValue({}).exists(label, label in ["cluster-os.dev/join-key","cluster-os.dev/revoked","cluster-os.dev/audit","cluster-os.dev/frozen"])
       message: workspace-operator does not set the labels of the servers' objects
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2143,6 +2203,7 @@ spec:
       message: slurm-operator may write only the EndpointSlice of its own Service
     - expression: request.resource.resource != "slurmclusters" || (object.?spec.?users.orValue([]).size() == 0 && object.?spec.?extraConfiguration.orValue([]).size() == 0)
       message: slurm-operator may create only the default SlurmCluster
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2174,6 +2235,7 @@ spec:
       message: the priority class cluster-os-placeholder is reserved for slurm-operator; remove priorityClassName
     - expression: (request.namespace == "cluster-os" && request.name.startsWith("slurm-share-") && (object == null || (!has(object.spec.volumes) && !has(object.spec.initContainers) && !has(object.spec.hostNetwork) && !has(object.spec.hostPID) && !has(object.spec.hostIPC) && !has(object.spec.resourceClaims) && object.spec.containers.all(c, c.image == "registry.local/pause:3.10.1" && !has(c.command) && !has(c.args) && !has(c.env) && !has(c.envFrom) && !has(c.ports) && !has(c.lifecycle) && !has(c.securityContext) && !has(c.livenessProbe) && !has(c.readinessProbe) && !has(c.startupProbe)) && object.metadata.?labels.orValue({}).all(label, label in ["app.kubernetes.io/managed-by","cluster-os.dev/placeholder"] || label.startsWith("topology.") || (oldObject != null && label in oldObject.metadata.?labels.orValue({})))))) || (request.operation == "UPDATE" && oldObject.spec.?schedulingGates.orValue([]).map(gate, gate.name) == ["cluster-os.dev/loan"] && dyn(object.spec).all(key, key in ["schedulingGates"] || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])) && dyn(oldObject.spec).all(key, key in ["schedulingGates"] || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])) && dyn(object.metadata).all(key, key in ["managedFields","generation"] || (key in dyn(object.metadata) && key in dyn(oldObject.metadata) && dyn(object.metadata)[key] == dyn(oldObject.metadata)[key])) && dyn(oldObject.metadata).all(key, key in ["managedFields","generation"] || (key in dyn(object.metadata) && key in dyn(oldObject.metadata) && dyn(object.metadata)[key] == dyn(oldObject.metadata)[key])))
       message: slurm-operator may write only placeholder pods, and remove its scheduling gate from others
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2205,6 +2267,7 @@ spec:
   validations:
     - expression: "!has(object.spec.externalIPs) || size(object.spec.externalIPs) == 0"
       message: externalIPs are not allowed in a user's namespace, because they divert other traffic; use type LoadBalancer
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2264,6 +2327,7 @@ spec:
       message: a container in a user's namespace may not gain privileges; set securityContext.allowPrivilegeEscalation to false
     - expression: object.spec.?containers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?containers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?readOnlyRootFilesystem.orValue(false))) && object.spec.?initContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?initContainers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?readOnlyRootFilesystem.orValue(false))) && object.spec.?ephemeralContainers.orValue([]).all(c, !(request.operation == "CREATE" || !oldObject.spec.?ephemeralContainers.orValue([]).exists(old, old.name == c.name)) || (!c.?securityContext.?readOnlyRootFilesystem.orValue(false)))
       message: a container in a user's namespace may not have a read-only root; remove securityContext.readOnlyRootFilesystem
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2294,6 +2358,7 @@ spec:
   validations:
     - expression: namespaceObject.metadata.?annotations[?"cluster-os.dev/user-disabled"].orValue("") != "true"
       message: the user of this namespace is disabled or removed, so no new Job starts; enable the user, or use another namespace
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2346,6 +2411,7 @@ spec:
       message: workspace-operator changes only the UID, the lock and the default limits of a user's namespace
     - expression: object == null || !has(dyn(object).subjects) || dyn(object).subjects.all(s, s.kind == "ServiceAccount" && s.namespace == "cluster-os-users")
       message: workspace-operator grants roles only to users
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2375,6 +2441,7 @@ spec:
   validations:
     - expression: request.name == "cluster-os" && "cluster-os.dev/user" in namespaceObject.metadata.?labels.orValue({})
       message: workspace-operator manages only the default limits of users' namespaces
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2401,6 +2468,7 @@ spec:
   validations:
     - expression: object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.?data.orValue({}).all(entry, entry == "data.json")
       message: a node-agent may write only the entry data.json of its storage recovery Secret
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2447,6 +2515,7 @@ spec:
       message: a notebook pod must not have a read-only root
     - expression: object.spec.containers.all(c, c.?volumeMounts.orValue([]).exists(m, m.name == "account" && m.mountPath == "/etc/group" && m.?subPath.orValue("") == "group")) && object.spec.?volumes.orValue([]).exists(v, v.name == "account" && v.?downwardAPI.?items.orValue([]).map(item, item.path + " " + item.?fieldRef.?fieldPath.orValue("")) == ["passwd metadata.annotations['cluster-os.dev/passwd']","group metadata.annotations['cluster-os.dev/group']"]) && object.metadata.?annotations[?"cluster-os.dev/group"].orValue("").startsWith("root:x:0:\nnogroup:x:65534:\n") && object.metadata.?annotations[?"cluster-os.dev/group"].orValue("").substring(27).split("\n").all(line, line == "" || (line.matches("^[^:]+:x:[0-9]+:[^:]*$") && line.split(":")[2] in ([object.spec.?securityContext.?runAsUser.orValue(0)] + object.spec.?securityContext.?supplementalGroups.orValue([])).map(gid, string(gid))))
       message: a notebook pod must mount the hub's /etc/group, with only the pod's own groups
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2482,6 +2551,7 @@ spec:
       message: a notebook pod must run with the UID of an enabled ClusterUser
     - expression: object.spec.?securityContext.?supplementalGroups.orValue([]).all(gid, string(gid) in params.?data[?("groups." + string(object.spec.?securityContext.?runAsUser.orValue(0)))].orValue("").split(" "))
       message: a notebook pod may have only the groups that its user is a member of
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2531,6 +2601,7 @@ spec:
       message: jupyterhub-operator creates only its own Lease
     - expression: request.resource.resource != "secrets" || (request.namespace == "jupyterhub" || (request.name in ["user-passwords","password-links","jupyterhub-setup","jupyter-ca","jupyter-front-door"] && object.type in ["Opaque", "kubernetes.io/tls"]))
       message: jupyterhub-operator creates only the Secrets of passwords and certificates
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2562,6 +2633,7 @@ spec:
   validations:
     - expression: namespaceObject.metadata.?labels[?"cluster-os.dev/ingress"].orValue("") == "allowed" || authorizer.group("").resource("namespaces").check("patch").allowed()
       message: the label cluster-os.dev/ingress needs an administrator's permission for this namespace; remove the label
+
 ---
 # Source: cluster-os/templates/addons/network-policy.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2577,6 +2649,7 @@ spec:
   policyName: cluster-os-network-policy
   validationActions: [Warn]
   paramRef: { name: cluster, parameterNotFoundAction: Allow }
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2589,6 +2662,7 @@ spec:
   policyName: cluster-os-node-agents
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2601,6 +2675,7 @@ spec:
   policyName: cluster-os-clusternode-operator
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2620,6 +2695,7 @@ spec:
         - key: cluster-os.dev/revoked
           operator: Exists
     parameterNotFoundAction: Allow
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2632,6 +2708,7 @@ spec:
   policyName: cluster-os-records
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2651,6 +2728,7 @@ spec:
         - key: cluster-os.dev/frozen
           operator: Exists
     parameterNotFoundAction: Allow
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2663,6 +2741,7 @@ spec:
   policyName: cluster-os-reserved-ports
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2675,6 +2754,7 @@ spec:
   policyName: cluster-os-workspace-operator
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2687,6 +2767,7 @@ spec:
   policyName: cluster-os-slurm-operator
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2699,6 +2780,7 @@ spec:
   policyName: cluster-os-placeholders
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2711,6 +2793,7 @@ spec:
   policyName: cluster-os-user-services
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2723,6 +2806,7 @@ spec:
   policyName: cluster-os-user-pods
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2735,6 +2819,7 @@ spec:
   policyName: cluster-os-user-jobs
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2747,6 +2832,7 @@ spec:
   policyName: cluster-os-user-access
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2759,6 +2845,7 @@ spec:
   policyName: cluster-os-user-limits
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2771,6 +2858,7 @@ spec:
   policyName: cluster-os-storage-recovery
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2783,6 +2871,7 @@ spec:
   policyName: cluster-os-notebook-pods
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2802,6 +2891,7 @@ spec:
         - key: cluster-os.dev/jupyterhub-users
           operator: Exists
     parameterNotFoundAction: Allow
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2814,6 +2904,7 @@ spec:
   policyName: cluster-os-jupyterhub-operator
   validationActions:
     - Deny
+
 ---
 # Source: cluster-os/templates/admission-policies.yaml
 apiVersion: admissionregistration.k8s.io/v1

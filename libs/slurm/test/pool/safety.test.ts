@@ -71,15 +71,18 @@ function expectLimitsFit(node: ModelNode) {
 describe("the pool under faults and delays", function () {
   this.timeout(600_000);
 
-  it("never gives memory twice, and returns all of it", () => {
-    holds(EVENTS, (node) => {
+  it("never gives memory twice, and returns all of it", async () => {
+    await holds(EVENTS, (node) => {
       expectLimitsFit(node);
       if (mib(node.pods) > node.size.allowanceMib + node.state!.lentMib)
         expect.fail("pods have more than was lent");
     });
   });
 
-  it("keeps pods out of the jobs' memory even if the placeholder is deleted", () => {
-    holds({ ...EVENTS, "placeholder is deleted": (_, node) => (node.object = undefined) }, expectLimitsFit);
+  it("keeps pods out of the jobs' memory even if the placeholder is deleted", async () => {
+    await holds(
+      { ...EVENTS, "placeholder is deleted": (_, node) => (node.object = undefined) },
+      expectLimitsFit,
+    );
   });
 });
