@@ -1,4 +1,5 @@
-import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, promises, readFileSync, statSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { StorageNodeStatus } from "@cluster-os/api";
@@ -18,6 +19,7 @@ class RunningNode extends TestNode implements AsyncDisposable {
   monitorState = "leader";
   readonly #stopping = new AbortController();
   #running: Promise<void> | undefined;
+  #transfers = 0;
 
   async start(timeouts = Timeouts.DEFAULT): Promise<void> {
     const recorded = readFileSync(RECORDED, "utf8");
@@ -43,6 +45,7 @@ class RunningNode extends TestNode implements AsyncDisposable {
     const component = () => ({ triggers: [], reconcile: async () => 60_000, status: () => undefined });
     mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
     mock.method(performance, "now", () => this.now);
+    this.#countTransfers();
     this.#running = runAgent(
       {
         roots: this.roots,
@@ -61,6 +64,18 @@ class RunningNode extends TestNode implements AsyncDisposable {
     await this.pass(60_000);
   }
 
+  /** Node does not list reads and writes of whole files among its active resources. */
+  #countTransfers(): void {
+    for (const name of ["readFile", "writeFile"] as const) {
+      const real = promises[name] as (...args: unknown[]) => Promise<unknown>;
+      mock.method(promises, name, (...args: unknown[]) => {
+        this.#transfers++;
+        return real(...args).finally(() => this.#transfers--);
+      });
+    }
+    syncBuiltinESMExports();
+  }
+
   desire(change: Partial<TestNode["spec"]>): void {
     this.spec = { ...this.spec, ...change };
     writeFileSync(`${this.roots.state}/desired.json`, JSON.stringify(this.spec));
@@ -76,7 +91,7 @@ class RunningNode extends TestNode implements AsyncDisposable {
       for (let quietTicks = 0; quietTicks < 3;) {
         await setImmediate();
         const isBusy = process.getActiveResourcesInfo().some((type) => /^FSReq|CloseReq/.test(type));
-        quietTicks = isBusy ? 0 : quietTicks + 1;
+        quietTicks = isBusy || this.#transfers > 0 ? 0 : quietTicks + 1;
       }
       this.now += STEP_MS;
       mock.timers.tick(STEP_MS);
@@ -88,6 +103,7 @@ class RunningNode extends TestNode implements AsyncDisposable {
     await this.pass(1_000);
     await this.#running;
     mock.reset();
+    syncBuiltinESMExports();
     this[Symbol.dispose]();
   }
 }
