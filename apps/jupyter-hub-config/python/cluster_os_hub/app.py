@@ -12,6 +12,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from jupyterhub.app import JupyterHub
+from jupyterhub.dbutil import upgrade_if_needed
 from sqlalchemy.pool import StaticPool
 from traitlets.config import Config
 
@@ -22,7 +23,6 @@ from .config import Oidc, Runtime, read_config
 from .database import keep_journal_open, open_database
 from .job_api import JobReportHandler
 from .lock import hold_lock
-from .migration import migrate
 from .own_pod import is_current_pod
 from .progress_api import PROGRESS_ROUTES, ProgressHandler
 from .sessions import ADMINISTRATORS, REFRESH_SECONDS, adopt_sessions
@@ -37,8 +37,9 @@ POLL_SECONDS = round(max(10, 3 * TIMEOUT_SCALE))
 
 class Hub(JupyterHub):
     def init_db(self) -> None:
+        # The migration runs in another process, so it comes before the exclusive lock.
+        upgrade_if_needed(self.db_url, log=self.log)
         connection = open_database(Path(self.db_url.removeprefix("sqlite:///")))
-        migrate(connection)
         # A connection that was opened after an eviction could write beside the next hub.
         self.db_kwargs = {"creator": lambda: connection, "poolclass": StaticPool}
         super().init_db()
