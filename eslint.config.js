@@ -22,6 +22,16 @@ const boundaries = (more = {}) => [
   },
 ];
 
+const defaultExport = {
+  selector: "ExportDefaultDeclaration",
+  message: "Use a named export, so that every importer uses the same name.",
+};
+const recursiveReaddir = {
+  selector: "CallExpression[callee.name=/^readdir(Sync)?$/] > ObjectExpression > [key.name='recursive']",
+  message:
+    "A recursive readdir follows links to directories. Walk the tree as tools/deb/files-below.ts does.",
+};
+
 export default tseslint.config(
   { ignores: ["**/dist/", "**/node_modules/", "**/.nx/", "**/golden/"] },
   {
@@ -36,13 +46,7 @@ export default tseslint.config(
       eqeqeq: "error",
       "no-var": "error",
       "prefer-const": "error",
-      "no-restricted-syntax": [
-        "error",
-        {
-          selector: "ExportDefaultDeclaration",
-          message: "Use a named export, so that every importer uses the same name.",
-        },
-      ],
+      "no-restricted-syntax": ["error", defaultExport, recursiveReaddir],
       "@typescript-eslint/consistent-type-imports": ["error", { fixStyle: "separate-type-imports" }],
       "@typescript-eslint/switch-exhaustiveness-check": [
         "error",
@@ -58,6 +62,15 @@ export default tseslint.config(
         { allowNumber: true, allowBoolean: true },
       ],
     },
+  },
+  {
+    // These read only directories that they or the build have written, and that have no links.
+    files: [
+      "**/*.test.ts",
+      "apps/jupyterhub-operator/src/release/installation.ts",
+      "libs/replication/src/drivers/directory-store.ts",
+    ],
+    rules: { "no-restricted-syntax": ["error", defaultExport] },
   },
   {
     files: ["**/*.test.ts", "**/*.contract.ts", "**/test/**/*.ts"],

@@ -1,9 +1,10 @@
 import { existsSync } from "node:fs";
 import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
-import { basename, dirname, join, relative } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { execa } from "execa";
 import { TARGET } from "../architecture/index.ts";
 import { REPOSITORY } from "./args.ts";
+import { filesBelow } from "./files-below.ts";
 import type { PackageName } from "./packages.ts";
 import { isDropIn, type Units } from "./units.ts";
 
@@ -52,12 +53,7 @@ export async function pack({ name, version, kubernetes, units, root, file }: Pac
 
 /** Every file below /etc is a conffile, so an upgrade keeps an administrator's changes. */
 async function conffilesOf(root: string): Promise<string[]> {
-  const entries = await readdir(root, { recursive: true, withFileTypes: true });
-  return entries
-    .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => `/${relative(root, join(parentPath, name))}`)
-    .filter((path) => path.startsWith("/etc/"))
-    .sort();
+  return (await filesBelow(root)).filter((path) => path.startsWith("etc/")).map((path) => `/${path}`);
 }
 
 /** Writes a package to `destination` unless it is already there, and removes its other versions for that architecture. Returns the path. */

@@ -1,9 +1,10 @@
 /** Guards a cross build against files that were built for the host by mistake. */
-import { mkdir, mkdtempDisposable, open, readdir, readFile } from "node:fs/promises";
+import { mkdir, mkdtempDisposable, open, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { execa } from "execa";
 import type { Architecture } from "../architecture/index.ts";
+import { filesBelow } from "./files-below.ts";
 
 const ELF_MAGIC = "\x7fELF";
 const ELF_MACHINE_OFFSET = 18;
@@ -24,10 +25,8 @@ export async function requireArchitecture(root: string, architecture: Architectu
 
 async function foreignFiles(root: string, architecture: Architecture): Promise<readonly string[]> {
   const foreign: string[] = [];
-  for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile()) continue;
-    const file = join(entry.parentPath, entry.name);
-    const path = `/${relative(root, file)}`;
+  for (const name of await filesBelow(root)) {
+    const [file, path] = [join(root, name), `/${name}`];
     if (/images\/[^/]+\.tar$/.test(path))
       foreign.push(...(await foreignInImage(file, architecture)).map((inside) => `${path}: ${inside}`));
     else if (await isForeignElf(file, architecture)) foreign.push(path);

@@ -1,3 +1,4 @@
+import { lstatSync } from "node:fs";
 import { chmod, copyFile, cp, mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { kubernetesVersion } from "../images/kubernetes-version.ts";
@@ -148,11 +149,12 @@ export async function requireCalledPrograms(root: string, units: Units): Promise
     ...HOST_PROGRAMS.map((name) => `${name}.js`),
     ...core.flatMap(({ libexec }) => libexec.map((name) => `libexec/${name}`)),
   ].map((path) => `${LIB}/${path}`);
-  const own = await readdir(root, { recursive: true });
-  const available = new Set([...own, ...ofCore].map((path) => `/${path}`));
+  const isAvailable = (program: string): boolean =>
+    ofCore.includes(program.slice(1)) ||
+    lstatSync(join(root, program), { throwIfNoEntry: false }) !== undefined;
   for (const entry of units.entries.filter((name) => !isDropIn(name))) {
     for (const program of programsCalled(await readFile(join(UNIT_DIRECTORY, entry), "utf8"))) {
-      if (!available.has(program)) throw new Error(`${entry} calls ${program}, which is not in the package`);
+      if (!isAvailable(program)) throw new Error(`${entry} calls ${program}, which is not in the package`);
     }
   }
 }

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
-import { chmod, copyFile, mkdir, readdir, stat } from "node:fs/promises";
-import { dirname, join, relative } from "node:path";
+import { chmod, copyFile, mkdir, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { REPOSITORY } from "./args.ts";
+import { filesBelow } from "./files-below.ts";
 import type { PackageName } from "./packages.ts";
 
 export const EXAMPLES = join(REPOSITORY, "docs/examples");
@@ -19,9 +20,7 @@ export async function stageStaticFiles(root: string, name: PackageName): Promise
 
 async function copyTree(sources: string, root: string): Promise<void> {
   if (!existsSync(sources)) return;
-  for (const entry of await readdir(sources, { recursive: true, withFileTypes: true })) {
-    if (entry.isDirectory()) continue;
-    const path = relative(sources, join(entry.parentPath, entry.name));
+  for (const path of await filesBelow(sources)) {
     await mkdir(dirname(join(root, path)), { recursive: true });
     await copyFile(join(sources, path), join(root, path));
     await chmod(join(root, path), modeOf(path, (await stat(join(sources, path))).mode));

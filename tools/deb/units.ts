@@ -1,6 +1,7 @@
-import { readdir, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { basename, join, matchesGlob } from "node:path";
 import { REPOSITORY } from "./args.ts";
+import { filesBelow } from "./files-below.ts";
 import { ALL_PACKAGES, entryOf, type PackageName } from "./packages.ts";
 
 export interface Units {
@@ -31,8 +32,7 @@ export function isDropIn(entry: string): boolean {
 }
 
 export async function unitsOf(packageName: PackageName): Promise<Units> {
-  const all = await readdir(UNIT_DIRECTORY, { recursive: true });
-  const paths = all.sort().filter((path) => ownerOf(path) === packageName);
+  const paths = (await filesBelow(UNIT_DIRECTORY)).filter((path) => ownerOf(path) === packageName);
   const units = paths.filter((path) => /^[^/]+\.(service|socket|target|path|timer|slice|mount)$/.test(path));
   const enabled: string[] = [];
   for (const name of units) {

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -72,6 +72,12 @@ describe("a package's license notices", function () {
     await execa("go", ["build", "-mod=mod", "-trimpath", "-o", join(root, "opt/any-name")], options);
     rmSync(GOMODCACHE, { recursive: true });
   };
+
+  it("do not cover what a link leads to", async () => {
+    writeFiles(join(directory, "host"), { program: "\x7fELF" });
+    symlinkSync(join(directory, "host"), join(root, "run"));
+    expect((await stage()).components).to.deep.equal([]);
+  });
 
   it("cover Node and the npm packages in a bundle, and store each text once", async () => {
     await bundleEntries([{ in: join(import.meta.dirname, "go.ts"), out: "program" }], join(root, LIB));

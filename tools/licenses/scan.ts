@@ -1,10 +1,11 @@
 /** Finds the third-party software in a package's files, by what the files are and not by where they came from. */
 import { open, mkdir, mkdtempDisposable, readdir, readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { basename, join, relative } from "node:path";
+import { basename, join } from "node:path";
 import { execa } from "execa";
 import { cacheOf, REPOSITORY } from "../deb/args.ts";
 import { cachedBuild, keyOf, keyOfFiles } from "../deb/cache.ts";
+import { filesBelow } from "../deb/files-below.ts";
 import { commonLicensesOf } from "../images/debian-records.ts";
 import { TRAEFIK_FILE, traefikComponents } from "../traefik/program.ts";
 import { bundledPackages, debianComponents, npmComponent, purlOf } from "./components.ts";
@@ -16,6 +17,7 @@ import { OWN_BINARIES } from "./reviewed.ts";
 import { isCopyleft, readTexts, textsBelow } from "./texts.ts";
 
 const LOCK = join(REPOSITORY, "package-lock.json");
+const FILES_BELOW = join(REPOSITORY, "tools/deb/files-below.ts");
 const PYTHON_TREES = /^usr\/lib\/cluster-os\/(jupyter|environment-builder)\//;
 const DPKG_STATUS = /^var\/lib\/dpkg\/status(\.d\/.+)?$/;
 /** Node has the same version and license on every architecture. */
@@ -26,16 +28,12 @@ export async function scanKey(): Promise<string> {
   const sources = (await readdir(import.meta.dirname))
     .filter((name) => !/\.(test\.ts|md)$/.test(name))
     .sort();
-  return keyOfFiles(LOCK, ...sources.map((name) => join(import.meta.dirname, name)));
+  return keyOfFiles(LOCK, FILES_BELOW, ...sources.map((name) => join(import.meta.dirname, name)));
 }
 
 /** The components below `root`, which is a package or a layer of a container image. A component can appear more than once. */
 export async function scan(root: string, cache = cacheOf("licenses")): Promise<Licensed[]> {
-  const entries = await readdir(root, { recursive: true, withFileTypes: true });
-  const files = entries
-    .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => relative(root, join(parentPath, name)))
-    .sort();
+  const files = await filesBelow(root);
   const { packages: locked } = JSON.parse(await readFile(LOCK, "utf8")) as { packages: LockedPackages };
   const python = files.filter((path) => PYTHON_TREES.test(path));
   const found = await pythonTreeComponents(python.map((path) => join(root, path)));

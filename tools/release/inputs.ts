@@ -3,9 +3,9 @@ import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { ARCHITECTURES, type Architecture } from "../architecture/index.ts";
+import { filesBelow } from "../deb/files-below.ts";
 import { ALL_PACKAGES, entryOf, type PackageName } from "../deb/packages.ts";
 import { ReleaseError } from "./error.ts";
-import { filesBelow } from "./files.ts";
 
 export interface Input {
   /** Its name in dist/ and in the release. */

@@ -1,9 +1,9 @@
 /** Decides whether an opened medium may be published. Messages continue a sentence that starts with the medium's name. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { filesBelow } from "../deb/files-below.ts";
 import { debianComponents, type Component } from "../licenses/components.ts";
 import { ReleaseError } from "./error.ts";
-import { filesBelow } from "./files.ts";
 import type { Medium } from "./media.ts";
 import type { PackageContents } from "./package.ts";
 

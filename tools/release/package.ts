@@ -4,9 +4,9 @@ import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { execa } from "execa";
+import { filesBelow } from "../deb/files-below.ts";
 import type { Component } from "../licenses/components.ts";
 import { componentsPath } from "../licenses/notices.ts";
-import { filesBelow } from "./files.ts";
 
 export interface PackageContents {
   /** The file's name. */

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
@@ -33,6 +33,15 @@ describe("a cross build", function () {
     await writeFile(join(root, "empty"), "");
     expect(await errorOf(requireArchitecture(root, ARM64))).to.equal("none");
     await writeFile(join(root, "host.so"), await readFile("/bin/true"));
+    expect(await errorOf(requireArchitecture(root, ARM64))).to.include("not for arm64:\n  /host.so\nBuild");
+  });
+
+  it("does not follow links into a loop or out of the package", async () => {
+    await writeFile(join(root, "host.so"), await readFile("/bin/true"));
+    await symlink(".", join(root, "X11"));
+    await mkdir(join(root, "package"));
+    await symlink(root, join(root, "package/run"));
+    expect(await errorOf(requireArchitecture(join(root, "package"), ARM64))).to.equal("none");
     expect(await errorOf(requireArchitecture(root, ARM64))).to.include("not for arm64:\n  /host.so\nBuild");
   });
 
