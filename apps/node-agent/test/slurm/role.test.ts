@@ -93,6 +93,9 @@ class World implements SlurmDriver, SlurmKube {
   async observe() {
     return this.observed;
   }
+  async storeRegisteredEpoch(registeredEpoch: number) {
+    this.observed = { ...this.observed, registeredEpoch };
+  }
   hasNoFilter = false;
   /** The action that fails on this node. */
   broken: SlurmAction["kind"] | undefined;
@@ -446,6 +449,47 @@ describe("slurm: the role", () => {
     await runPasses(120_000);
     expect(world.actions.filter((action) => action === "reload-unit")).to.have.length(1);
     expect(world.slurmdRestarts).to.equal(restarts);
+  });
+
+  describe("after a restart of node-agent", () => {
+    /** Runs a new node-agent on the node that `before` has left, and lets it see each epoch for that many seconds. */
+    async function runAgent(before: SlurmObserved, ...epochs: (readonly [epoch: number, forS: number])[]) {
+      const world = new World();
+      world.observed = before;
+      world.view = async () => ({ states: ["ALLOCATED"] });
+      for (const [epoch, forS] of epochs) {
+        world.api = apiObjects({ lease: lease({ epoch, holder: OTHER.name }) });
+        for (const until = world.now + forS * 1000; world.now < until; world.now += 3000)
+          await world.reconcile();
+      }
+      return { node: world.observed, reloads: world.actions.filter((one) => one === "reload-unit").length };
+    }
+    const running = { ...BARE, units: RUNNING };
+
+    it("reloads slurmd if the controller moved meanwhile", async () => {
+      const { node } = await runAgent(running, [3, 60]);
+      expect(await runAgent(node, [4, 600])).to.include({ reloads: 1 });
+    });
+
+    it("makes up for the reload that was pending after a failover, also after another restart", async () => {
+      const first = await runAgent(running, [3, 60], [4, 21]);
+      const second = await runAgent(first.node, [4, 12]);
+      const third = await runAgent(second.node, [4, 600]);
+      const fourth = await runAgent(third.node, [4, 600]);
+      expect([first, second, third, fourth].map(({ reloads }) => reloads)).to.deep.equal([0, 0, 1, 0]);
+    });
+
+    it("makes up for the reload that was pending after a boot", async () => {
+      const { node, reloads } = await runAgent(BARE, [3, 15]);
+      expect(reloads).to.equal(0);
+      expect(await runAgent(node, [3, 600])).to.include({ reloads: 1 });
+    });
+
+    it("leaves slurmd alone under the same controller, or if an older version stored no epoch", async () => {
+      const { node, reloads } = await runAgent(running, [3, 600]);
+      expect(reloads).to.equal(0);
+      expect(await runAgent(node, [3, 600])).to.include({ reloads: 0 });
+    });
   });
 
   describe("with slurmd's copy of the configuration", () => {

@@ -38,6 +38,8 @@ export interface SlurmObserved {
   readonly redirect?: Ruleset | undefined;
   /** Why the rule cannot be read. The node participates in SLURM without it. */
   readonly redirectProblem?: string | undefined;
+  /** What node-agent has stored for its next start; see registration.ts. */
+  readonly registeredEpoch?: number | undefined;
   /** How slurmd must register again, if it must. registration.ts decides that. */
   readonly registration?: Registration | undefined;
 }

@@ -18,6 +18,8 @@ const JOBS_COUNT_MS = 25_000;
 const RELOADS_AFTER_BOOT = 3;
 /** A ping from the end of an outage has timed out by then. */
 const AFTER_OUTAGE_MS = 60_000;
+/** Differs from every controller's epoch. */
+const NO_CONTROLLER = -1;
 
 /**
  * Decides when slurmd must register again. Unprompted, it registers when it or slurmctld starts, and rarely after that.
@@ -37,6 +39,8 @@ export class RegistrationWatch {
   #epoch: number | undefined;
   /** Since when a new controller has responded; undefined once slurmd has reported its jobs to it. */
   #changedSince: Instant | undefined;
+  /** The {@link registeredEpoch} from before node-agent's restart, until it has been compared with a response. */
+  #storedEpoch: number | undefined;
 
   /** slurmctld missed a ping, and could mark the node down before it sends the next. One reload shows that the node is back. */
   #missedPing: "due" | "responded" | undefined;
@@ -62,10 +66,19 @@ export class RegistrationWatch {
     return since !== undefined || this.#isDropped || this.#missedPing === "due";
   }
 
-  /** Call it before every change to slurmd. */
-  observeSlurmd(isRunning: boolean): void {
-    if (this.#wasRunning === undefined && !isRunning) this.#afterBoot = { reloads: 0 };
-    this.#wasRunning ??= isRunning;
+  /** The epoch of the controller that knows this node's jobs. Store it, so that a restart of node-agent loses no pending reload. */
+  get registeredEpoch(): number | undefined {
+    return this.#changedSince !== undefined || this.#afterBoot
+      ? NO_CONTROLLER
+      : (this.#storedEpoch ?? this.#epoch);
+  }
+
+  /** Call it before every change to slurmd, with the stored {@link registeredEpoch}. */
+  observeSlurmd(isRunning: boolean, storedEpoch?: number): void {
+    if (this.#wasRunning !== undefined) return;
+    this.#wasRunning = isRunning;
+    if (isRunning) this.#storedEpoch = storedEpoch;
+    else this.#afterBoot = { reloads: 0 };
   }
 
   /** Records the result of a query to the controller of `epoch`, made while slurmd ran. */
@@ -85,7 +98,8 @@ export class RegistrationWatch {
     this.#isKnown = result !== "unknown";
     // An unknown epoch does not count as a failover.
     if (epoch === undefined) return;
-    if (this.#epoch !== undefined && this.#epoch !== epoch) this.#changedSince = now;
+    if ((this.#storedEpoch ?? this.#epoch ?? epoch) !== epoch) this.#changedSince = now;
+    this.#storedEpoch = undefined;
     this.#epoch = epoch;
   }
 

@@ -37,6 +37,8 @@ export interface SlurmDriver extends ControllerDriver, SlurmQueries {
   execute(action: SlurmAction, signal: AbortSignal): Promise<void>;
   /** Publishes the jobs' GPUs to the device plugin for pods. */
   publishGpus?(files: readonly string[] | undefined): Promise<void>;
+  /** Stores the epoch that {@link observe} returns as `registeredEpoch`, until the next boot. */
+  storeRegisteredEpoch?(epoch: number): Promise<void>;
   /** Blocks new connections to slurmctld on `network` until the result is disposed of. */
   pauseMessages(network: string): Promise<AsyncDisposable>;
 }
@@ -291,7 +293,7 @@ export class SlurmRole {
       : this.#registration.due(now);
     const observed = { ...node, registration, waitingFor: notReadyForJobs() };
     const { actions, problems } = planSlurm(observed, this.#desired, clock.wallTime());
-    this.#registration.observeSlurmd(isUp(observed.units["slurmd.service"]));
+    this.#registration.observeSlurmd(isUp(observed.units["slurmd.service"]), node.registeredEpoch);
     if (registration) this.#registration.markStarted(registration, now);
     if (actions.some(({ kind }) => kind === "write-environment")) this.#registration.reconfigured();
     const failures: string[] = [];
@@ -307,6 +309,13 @@ export class SlurmRole {
       }
     }
     if (actions.length > 0) this.#status.nodeChanged();
+    const { registeredEpoch } = this.#registration;
+    if (registeredEpoch !== undefined && registeredEpoch !== node.registeredEpoch)
+      await driver
+        .storeRegisteredEpoch?.(registeredEpoch)
+        .catch((error: unknown) =>
+          logger.warn("cannot store slurmd's registration", { error: describeError(error) }),
+        );
     return { problems: [...problems, ...failures], isSettled: actions.length === 0 };
   }
 }

@@ -16,6 +16,8 @@ export const SLURM_PATHS = {
   controller: "/var/lib/slurm/controller",
   /** slurmd's copy of the controller's configuration, which the users' commands read. */
   cachedConfig: "/run/slurm/conf",
+  /** The epoch of the controller that knows this node's jobs. */
+  registeredEpoch: "/run/cluster-os-slurmd-epoch",
   /** A configuration that is being validated. */
   candidate: "/var/lib/slurm/controller.next",
   /** StateSaveLocation of slurm.conf. Its local replica is always consistent. */

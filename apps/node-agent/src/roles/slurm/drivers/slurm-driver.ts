@@ -45,6 +45,9 @@ export function slurmDriver(logger: Logger, timeouts: Timeouts): SlurmDriver {
     observeFencing: (signal) => observeFencing(timeouts, signal),
     pauseMessages,
     publishGpus,
+    storeRegisteredEpoch: async (epoch) => {
+      await writeFileIfChanged(SLURM_PATHS.registeredEpoch, String(epoch), { mode: 0o644 });
+    },
     staysUp: (signal) => staysUp(timeouts, signal),
     applyControllerAction: async (action, signal) => {
       switch (action.kind) {
@@ -96,15 +99,18 @@ export function slurmDriver(logger: Logger, timeouts: Timeouts): SlurmDriver {
 }
 
 async function observe(timeouts: Timeouts, signal: AbortSignal): Promise<SlurmObserved> {
-  const [current, next, hosts, environment] = await Promise.all([
+  const [current, next, hosts, environment, epoch] = await Promise.all([
     readSecret(SLURM_PATHS.key, "munge"),
-    ...[SLURM_PATHS.nextKey, SLURM_PATHS.hosts, SLURM_PATHS.environment].map(readFileIfExists),
+    ...[SLURM_PATHS.nextKey, SLURM_PATHS.hosts, SLURM_PATHS.environment, SLURM_PATHS.registeredEpoch].map(
+      readFileIfExists,
+    ),
   ]);
   return {
     keyFiles: { current, next },
     jwks: await observeJwks(),
     hosts: hosts?.toString("utf8") ?? "",
     environment: environment?.toString("utf8"),
+    registeredEpoch: epoch && Number(epoch.toString("utf8")),
     cachedConfig: await readTexts(SLURM_PATHS.cachedConfig),
     units: await systemUnits.states(SLURM_UNITS, signal),
     limits: await observeLimits(signal),
