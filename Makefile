@@ -2,6 +2,8 @@
 SHELL := /bin/bash
 # Node 26 and all tools come with the workspace (npm ci). After a plain "su", PATH lacks the sbin directories.
 export PATH := $(CURDIR)/node_modules/.bin:$(PATH):/usr/sbin:/sbin
+# Nx forces colors, which would end up in the output that builds and scenarios parse.
+unexport FORCE_COLOR
 
 NODES ?= 3
 # Can be set only on the command line.

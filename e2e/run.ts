@@ -13,6 +13,8 @@ import { candidatesOf, fileOf, findScenarios, select, SelectionError, splitArgum
 import { currentCluster } from "./support/cluster-os.ts";
 
 const { env } = process;
+// Nx forces colors, which would end up in the output that scenarios parse.
+delete env["FORCE_COLOR"];
 
 try {
   const { selectors, options } = splitArguments(process.argv.slice(2));

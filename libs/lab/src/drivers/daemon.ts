@@ -15,7 +15,7 @@ export interface DaemonOptions {
 /** Starts a program in its own session, so that it outlives this process. Throws if it cannot be spawned. */
 export async function startDaemon(
   [program = "", ...args]: readonly string[],
-  { log, env }: DaemonOptions,
+  { log, env = process.env }: DaemonOptions,
 ): Promise<ChildProcess> {
   const file = await open(log, "w", 0o600);
   try {
@@ -23,7 +23,8 @@ export async function startDaemon(
       cwd: "/",
       detached: true,
       stdio: ["ignore", file.fd, file.fd],
-      ...(env === undefined ? {} : { env }),
+      // Callers search the log, where color codes would hide what they wait for.
+      env: { ...env, FORCE_COLOR: undefined },
     });
     await once(child, "spawn");
     child.unref();
