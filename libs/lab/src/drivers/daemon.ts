@@ -9,7 +9,7 @@ import { isAlive, readIfExists, readProcess } from "./processes.ts";
 export interface DaemonOptions {
   /** The file for its output. A pipe would kill the daemon when its parent exits, or keep the parent from exiting. */
   readonly log: string;
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<NodeJS.ProcessEnv>;
 }
 
 /** Starts a program in its own session, so that it outlives this process. Throws if it cannot be spawned. */
